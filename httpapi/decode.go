@@ -6,8 +6,10 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+	"unsafe"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
 // maxFields is how many fields one object of a request's own shape may have,
@@ -17,9 +19,9 @@ const maxFields = 64
 // decoder reads one request body field by field. Every method that reads a
 // value consumes it, also when it is of the wrong type: then it notes the
 // problem at the value's path and goes on, so that one answer names all the
-// fields at fault. Strings alias the body (see cursor).
+// fields at fault. Strings alias the body (see jsontext.Cursor).
 type decoder struct {
-	cursor
+	jsontext.Cursor
 	problems decision.Problems
 	failed   bool     // whether there are any problems
 	strict   bool     // unknown fields are problems
@@ -43,14 +45,13 @@ type frame struct {
 func (d *decoder) begin(body []byte, strict bool) error {
 	d.problems, d.failed, d.strict = decision.Problems{}, false, strict
 	d.frames, d.keys, d.rows, d.names = d.frames[:0], d.keys[:0], d.rows[:0], d.names[:0]
-	blank := checker{b: body}
-	if blank.space(); blank.i == len(body) {
+	if jsontext.Blank(body) {
 		body = emptyObject
 	}
-	if err := checkJSON(body); err != nil {
+	if err := jsontext.Check(body); err != nil {
 		return decision.Errorf(decision.KindBadRequest, "the body is not valid JSON: %s", err.Error())
 	}
-	d.reset(body)
+	d.Reset(body)
 	return nil
 }
 
@@ -128,7 +129,7 @@ func (d *decoder) invalid(field, format string, args ...any) {
 
 // typeName names the next value's type for a message.
 func (d *decoder) typeName() string {
-	switch d.kind() {
+	switch d.Kind() {
 	case '{':
 		return "an object"
 	case '[':
@@ -146,21 +147,21 @@ func (d *decoder) typeName() string {
 // expect consumes a value of the wrong type and notes it; ok is true, and
 // nothing consumed, when the type is right.
 func (d *decoder) expect(first byte, want string) (ok bool) {
-	got := d.kind()
+	got := d.Kind()
 	if got == first || (first == 't' && got == 'f') || (first == '0' && (got == '-' || got-'0' <= 9)) {
 		return true
 	}
 	d.wrongf("must be %s, got %s", want, d.typeName())
-	d.skip()
+	d.Skip()
 	return false
 }
 
 // null consumes a null, if the next value is one.
 func (d *decoder) null() bool {
-	if d.kind() != 'n' {
+	if d.Kind() != 'n' {
 		return false
 	}
-	d.skipScalar()
+	d.Skip()
 	return true
 }
 
@@ -170,7 +171,7 @@ func (d *decoder) enterObject() bool {
 	if !d.expect('{', "an object") {
 		return false
 	}
-	d.open()
+	d.Open()
 	d.frames = append(d.frames, frame{object: true, keys: len(d.keys)})
 	return true
 }
@@ -180,11 +181,11 @@ func (d *decoder) enterObject() bool {
 func (d *decoder) nextField() bool {
 	for {
 		f := &d.frames[len(d.frames)-1]
-		if !d.more() {
+		if !d.More() {
 			d.leave()
 			return false
 		}
-		d.key = d.text()
+		d.key = d.Text()
 		f.key = d.key
 		met := d.keys[f.keys:]
 		switch {
@@ -194,7 +195,7 @@ func (d *decoder) nextField() bool {
 			return false
 		case slices.Contains(met, d.key):
 			d.wrongf("is duplicated")
-			d.skip()
+			d.Skip()
 			continue
 		}
 		d.keys = append(d.keys, d.key)
@@ -204,10 +205,10 @@ func (d *decoder) nextField() bool {
 
 // skipRest leaves the current object, from before the value of a field.
 func (d *decoder) skipRest() {
-	d.skip()
-	for d.more() {
-		d.skipText()
-		d.skip()
+	d.Skip()
+	for d.More() {
+		d.Skip()
+		d.Skip()
 	}
 	d.leave()
 }
@@ -224,7 +225,7 @@ func (d *decoder) unknown() {
 	if d.strict {
 		d.wrongf("is not a known field")
 	}
-	d.skip()
+	d.Skip()
 }
 
 // enterArray starts reading an array. When it returns true, nextItem must be
@@ -233,7 +234,7 @@ func (d *decoder) enterArray() bool {
 	if !d.expect('[', "an array") {
 		return false
 	}
-	d.open()
+	d.Open()
 	d.frames = append(d.frames, frame{index: -1})
 	return true
 }
@@ -242,19 +243,19 @@ func (d *decoder) enterArray() bool {
 // most; the item must be consumed before the next call.
 func (d *decoder) nextItem(most int) bool {
 	f := &d.frames[len(d.frames)-1]
-	if !d.more() {
+	if !d.More() {
 		d.frames = d.frames[:len(d.frames)-1]
 		return false
 	}
 	if f.index++; f.index == most {
-		d.skip()
+		d.Skip()
 		for n := most + 1; ; n++ {
-			if !d.more() {
+			if !d.More() {
 				d.frames = d.frames[:len(d.frames)-1]
 				d.wrongf("must have at most %d items, got %d", most, n)
 				return false
 			}
-			d.skip()
+			d.Skip()
 		}
 	}
 	return true
@@ -265,7 +266,7 @@ func (d *decoder) str(least, most int) string {
 	if !d.expect('"', "a string") {
 		return ""
 	}
-	s := d.text()
+	s := d.Text()
 	// Bytes bound characters from above, so the usual case needs no counting.
 	if len(s) >= least && len(s) <= most && least <= 1 {
 		return s
@@ -287,7 +288,7 @@ func (d *decoder) optionalStr(most int) string {
 
 // boolean reads true or false.
 func (d *decoder) boolean() bool {
-	return d.expect('t', "a boolean") && d.b[d.skipScalar()] == 't'
+	return d.expect('t', "a boolean") && d.Skip()[0] == 't'
 }
 
 // float reads a finite number.
@@ -300,7 +301,7 @@ func (d *decoder) float() float64 {
 
 // finite reads the next value, which is a number.
 func (d *decoder) finite() float64 {
-	v, ok := d.number()
+	v, ok := d.Number()
 	if !ok {
 		d.wrongf("must be a finite number within ±1.8e308")
 	}
@@ -312,10 +313,10 @@ func (d *decoder) whole(least, most uint64) uint64 {
 	if !d.expect('0', "a whole number") {
 		return 0
 	}
-	start := d.skipScalar()
-	v, err := strconv.ParseUint(alias(d.b[start:d.i]), 10, 64)
+	digits := alias(d.Skip())
+	v, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil || v < least || v > most {
-		d.wrongf("must be a whole number from %d to %d, got %s", least, most, clip(alias(d.b[start:d.i])))
+		d.wrongf("must be a whole number from %d to %d, got %s", least, most, clip(digits))
 		return least
 	}
 	return v
@@ -326,7 +327,7 @@ func (d *decoder) time() (t decision.Time, ok bool) {
 	if !d.expect('"', "a time as a string") {
 		return 0, false
 	}
-	s := d.text()
+	s := d.Text()
 	t, err := decision.ParseTime(s)
 	if err != nil {
 		d.wrongf("must be an RFC 3339 time such as 2026-03-14T06:00:00.000Z, got %q", clip(s))
@@ -356,21 +357,20 @@ func (d *decoder) rawArray(most int) []byte {
 // raw consumes the next value as it is and checks it for repeated fields. The
 // bounds are those of its own level; 0 is none.
 func (d *decoder) raw(mostKeys, mostItems int) []byte {
-	d.kind()
-	start := d.i
+	start := d.Offset()
 	d.checkRaw(mostKeys, mostItems)
-	return bytes.Clone(d.b[start:d.i])
+	return bytes.Clone(d.Since(start))
 }
 
 func (d *decoder) checkRaw(mostKeys, mostItems int) {
-	switch d.kind() {
+	switch d.Kind() {
 	case '{':
-		d.open()
+		d.Open()
 		d.frames = append(d.frames, frame{object: true, keys: len(d.keys)})
 		seen := make(map[string]struct{})
 		n := 0
-		for ; d.more(); n++ {
-			key := d.text()
+		for ; d.More(); n++ {
+			key := d.Text()
 			d.frames[len(d.frames)-1].key = key
 			if _, again := seen[key]; again {
 				d.wrongf("is duplicated")
@@ -383,10 +383,10 @@ func (d *decoder) checkRaw(mostKeys, mostItems int) {
 			d.wrongf("must have at most %d keys, got %d", mostKeys, n)
 		}
 	case '[':
-		d.open()
+		d.Open()
 		d.frames = append(d.frames, frame{})
 		n := 0
-		for ; d.more(); n++ {
+		for ; d.More(); n++ {
 			d.frames[len(d.frames)-1].index = n
 			d.checkRaw(0, 0)
 		}
@@ -397,6 +397,9 @@ func (d *decoder) checkRaw(mostKeys, mostItems int) {
 	case '0', '1', '2', '3', '4', '5', '6', '7', '8', '9', '-':
 		d.finite()
 	default:
-		d.skip()
+		d.Skip()
 	}
 }
+
+// alias returns b as a string without copying; it is valid while b is.
+func alias(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

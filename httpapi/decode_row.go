@@ -42,14 +42,14 @@ func (d *decoder) row() decision.Row {
 func (d *decoder) rowObject(prefix string, start, depth int) (fields int) {
 	if depth == maxRowDepth {
 		d.wrongf("attributes must not nest deeper than %d objects", maxRowDepth)
-		d.skip()
+		d.Skip()
 		return 0
 	}
-	d.open()
+	d.Open()
 	d.frames = append(d.frames, frame{object: true, keys: len(d.keys)})
 	top := len(d.frames) - 1
-	for d.more() {
-		key := d.text()
+	for d.More() {
+		key := d.Text()
 		d.frames[top].key = key
 		if len(d.rows)-start >= maxRowFields {
 			d.wrongf("attributes must have at most %d fields", maxRowFields)
@@ -57,7 +57,7 @@ func (d *decoder) rowObject(prefix string, start, depth int) (fields int) {
 			return fields
 		}
 		name := d.rowName(prefix, key)
-		if d.kind() == '{' {
+		if d.Kind() == '{' {
 			fields += d.rowObject(name, start, depth+1)
 			continue
 		}
@@ -90,19 +90,19 @@ func (d *decoder) rowName(prefix, key string) string {
 
 // rowValue reads one value that is not an object.
 func (d *decoder) rowValue(name string, start int) {
-	switch d.kind() {
+	switch d.Kind() {
 	case '"':
 		d.rows = append(d.rows, decision.Field{Name: name, Text: d.str(0, maxRowText), Kind: decision.Text})
 	case '[':
 		d.rowSet(name, start)
 	case 't':
-		d.skipScalar()
+		d.Skip()
 		d.rows = append(d.rows, decision.Field{Name: name, Num: 1, Kind: decision.Bool})
 	case 'f':
-		d.skipScalar()
+		d.Skip()
 		d.rows = append(d.rows, decision.Field{Name: name, Kind: decision.Bool})
 	case 'n':
-		d.skipScalar()
+		d.Skip()
 	default:
 		d.rows = append(d.rows, decision.Field{Name: name, Num: d.finite(), Kind: decision.Number})
 	}
@@ -115,12 +115,12 @@ func (d *decoder) rowSet(name string, start int) {
 	for d.nextItem(maxRowFields) {
 		empty = false
 		switch {
-		case d.kind() != '"':
+		case d.Kind() != '"':
 			d.wrongf("must be a string, got %s: an array in attributes is a set of strings", d.typeName())
-			d.skip()
+			d.Skip()
 		case len(d.rows)-start >= maxRowFields:
 			d.wrongf("attributes must have at most %d fields and members", maxRowFields)
-			d.skip()
+			d.Skip()
 		default:
 			d.rows = append(d.rows, decision.Field{Name: name, Text: d.str(0, maxRowText), Kind: decision.Member})
 		}

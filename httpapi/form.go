@@ -90,7 +90,7 @@ func oneOf[T ~string](d *decoder, words ...T) func() T {
 		if !d.expect('"', "one of "+list) {
 			return ""
 		}
-		got := d.text()
+		got := d.Text()
 		for _, w := range words {
 			if got == string(w) {
 				return w

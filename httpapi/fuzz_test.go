@@ -5,6 +5,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
 // bodyDecoders are the decoders of every route that takes fields.
@@ -68,7 +69,7 @@ func FuzzBodies(f *testing.F) {
 				if e.Kind != decision.KindBadRequest {
 					t.Fatalf("%s of %q: got %v", d.name, body, err)
 				}
-				if out := appendError(nil, e, "id", ""); checkJSON(out) != nil {
+				if out := appendError(nil, e, "id", ""); jsontext.Check(out) != nil {
 					t.Fatalf("%s of %q: the envelope is %q", d.name, body, out)
 				}
 			}

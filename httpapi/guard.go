@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"encoding/hex"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 )
@@ -118,8 +119,9 @@ func dots(s []byte) bool {
 }
 
 func unhex(hi, lo byte) (byte, bool) {
-	r, ok := hex4([]byte{'0', '0', hi, lo})
-	return byte(r), ok
+	var b [1]byte
+	_, err := hex.Decode(b[:], []byte{hi, lo})
+	return b[0], err == nil
 }
 
 // appendUnescaped appends a path segment, which checkTarget accepted, without

@@ -95,7 +95,8 @@ func (rq *request) batchRows(batch *scoring.Batch, scorable bool) (count int) {
 		}
 		count++
 		// What the row took is free for the next one.
-		rq.rows, rq.names, rq.unquote = rq.rows[:0], rq.names[:0], rq.unquote[:0]
+		rq.rows, rq.names = rq.rows[:0], rq.names[:0]
+		rq.FreeTexts()
 	}
 	if count == 0 && !rq.failed {
 		rq.wrongf("must have 1 to %d items, got 0", maxBatchRows)

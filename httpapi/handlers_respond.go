@@ -11,6 +11,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
 func (s *Server) respond(rq *request) error {
@@ -170,7 +171,7 @@ func (rq *request) wrapOutcomes() (err error) {
 			if wrapped[len(wrapped)-1] != '[' {
 				wrapped = append(wrapped, ',')
 			}
-			if err := checkJSON(line); err != nil {
+			if err := jsontext.Check(line); err != nil {
 				rq.outcomes.malformed = append(rq.outcomes.malformed, outcomeFailure{total, decision.Errorf(decision.KindBadRequest, "outcomes[%d] is not valid JSON: %s", total, err.Error())})
 				line = []byte("null")
 			}

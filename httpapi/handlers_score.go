@@ -196,7 +196,7 @@ func (rq *request) offers() {
 }
 
 func (rq *request) offer() (o scoring.Offer, hasValue bool) {
-	if rq.score.byID && rq.kind() == '"' {
+	if rq.score.byID && rq.Kind() == '"' {
 		o.ID = rq.str(1, maxName)
 		return o, false
 	}

@@ -349,10 +349,10 @@ func (rq *request) evaluationBody(family bool) error {
 }
 
 func (rq *request) evaluationContext(family bool) {
+	begin := rq.Offset()
 	if !rq.enterObject() {
 		return
 	}
-	begin := rq.i - 1
 	for rq.nextField() {
 		switch {
 		case rq.key == "targetingKey":
@@ -370,7 +370,7 @@ func (rq *request) evaluationContext(family bool) {
 			rq.score.byID = true
 			rq.offers()
 		case family:
-			rq.skip() // contextRow reads it
+			rq.Skip() // contextRow reads it
 		default:
 			rq.serve.context = append(rq.serve.context, contextField{rq.key, rq.level()})
 		}
@@ -384,17 +384,17 @@ func (rq *request) evaluationContext(family bool) {
 // contextRow reads a context, which begins there, as a row of features, without the
 // fields that have a meaning of their own.
 func (rq *request) contextRow(begin int) decision.Row {
-	rq.i = begin
-	rq.open()
+	rq.Seek(begin)
+	rq.Open()
 	start, fields := len(rq.rows), 0
 	rq.frames = append(rq.frames, frame{object: true})
-	for rq.more() {
-		key := rq.text()
+	for rq.More() {
+		key := rq.Text()
 		rq.frames[len(rq.frames)-1].key = key
 		switch name := rq.rowName("", key); {
 		case name == "targetingKey" || name == "offers":
-			rq.skip()
-		case rq.kind() == '{':
+			rq.Skip()
+		case rq.Kind() == '{':
 			fields += rq.rowObject(name, start, 1)
 		default:
 			before := len(rq.rows)

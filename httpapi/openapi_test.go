@@ -16,6 +16,7 @@ import (
 	"github.com/getkin/kin-openapi/routers"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 	"github.com/praetor-engine/praetor/internal/learn/types"
 )
 
@@ -191,7 +192,7 @@ func TestDocumentIsServed(t *testing.T) {
 			t.Errorf("the page has %q: it must stand alone", foreign)
 		}
 	}
-	if checkJSON(doc.json) != nil {
+	if jsontext.Check(doc.json) != nil {
 		t.Error("the description is not JSON by our own rules")
 	}
 }

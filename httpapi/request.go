@@ -128,7 +128,7 @@ func (rq *request) release() {
 	if cap(rq.results) > keepBytes {
 		rq.results = nil
 	}
-	if cap(rq.decoder.rows) > keepRows || cap(rq.decoder.names) > keepBytes || cap(rq.decoder.unquote) > keepBytes {
+	if cap(rq.decoder.rows) > keepRows || cap(rq.decoder.names) > keepBytes || rq.TextBytes() > keepBytes {
 		rq.decoder = decoder{}
 	}
 	rq.score.trim()

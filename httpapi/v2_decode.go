@@ -66,13 +66,13 @@ func (d *decoder) factor() (f factorial.Factor) {
 
 // level reads any value as a factor's level. Its text aliases the body.
 func (d *decoder) level() factorial.Value {
-	switch d.kind() {
+	switch d.Kind() {
 	case '"':
-		return factorial.StringOf(d.text())
+		return factorial.StringOf(d.Text())
 	case 't', 'f':
-		return factorial.BoolOf(d.b[d.skipScalar()] == 't')
+		return factorial.BoolOf(d.Skip()[0] == 't')
 	}
-	return factorial.Value{Text: alias(d.skip()), Kind: factorial.OtherValue}
+	return factorial.Value{Text: alias(d.Skip()), Kind: factorial.OtherValue}
 }
 
 // ownLevel reads a level into memory of its own.

@@ -1,5 +1,5 @@
-// Package jsontext appends JSON to a buffer without allocating, for what is written
-// too often to go through encoding/json: answers of the hot routes, logged decisions.
+// Package jsontext reads and writes JSON without allocating, for what is too frequent to go
+// through encoding/json: requests and answers, logged decisions, configurations of models.
 package jsontext
 
 import (
@@ -16,7 +16,7 @@ const hexDigits = "0123456789abcdef"
 func AppendString(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	start := 0
-	for i := 0; i < len(s); {
+	for i := skipPlain(s, 0); i < len(s); i = skipPlain(s, i) {
 		ch := s[i]
 		if ch >= utf8.RuneSelf {
 			r, n := utf8.DecodeRuneInString(s[i:])
@@ -26,10 +26,6 @@ func AppendString(dst []byte, s string) []byte {
 				start = i + n
 			}
 			i += n
-			continue
-		}
-		if ch >= 0x20 && ch != '"' && ch != '\\' && ch != 0x7f {
-			i++
 			continue
 		}
 		dst = append(dst, s[start:i]...)

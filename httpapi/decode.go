@@ -30,6 +30,7 @@ type decoder struct {
 	keys     []string // fields met so far in the open objects, for repeats
 	left     []string // fields of the object that was left last
 	rows     decision.Row
+	order    decision.Order
 	names    []byte // memory of dotted names
 }
 

@@ -32,8 +32,10 @@ func (d *decoder) row() decision.Row {
 	if len(row) == 0 {
 		return nil
 	}
-	row = row.Sort()
-	d.checkRepeats(row, fields)
+	row, distinct := d.order.Sort(row)
+	if !distinct {
+		d.checkRepeats(row, fields)
+	}
 	return row
 }
 
@@ -56,7 +58,10 @@ func (d *decoder) rowObject(prefix string, start, depth int) (fields int) {
 			d.skipRest()
 			return fields
 		}
-		name := d.rowName(prefix, key)
+		name := key
+		if prefix != "" || key == "" || len(key) > maxRowName {
+			name = d.rowName(prefix, key)
+		}
 		if d.Kind() == '{' {
 			fields += d.rowObject(name, start, depth+1)
 			continue
@@ -92,20 +97,29 @@ func (d *decoder) rowName(prefix, key string) string {
 func (d *decoder) rowValue(name string, start int) {
 	switch d.Kind() {
 	case '"':
-		d.rows = append(d.rows, decision.Field{Name: name, Text: d.str(0, maxRowText), Kind: decision.Text})
+		d.field(name, decision.Text).Text = d.str(0, maxRowText)
 	case '[':
 		d.rowSet(name, start)
 	case 't':
 		d.Skip()
-		d.rows = append(d.rows, decision.Field{Name: name, Num: 1, Kind: decision.Bool})
+		d.field(name, decision.Bool).Num = 1
 	case 'f':
 		d.Skip()
-		d.rows = append(d.rows, decision.Field{Name: name, Kind: decision.Bool})
+		d.field(name, decision.Bool)
 	case 'n':
 		d.Skip()
 	default:
-		d.rows = append(d.rows, decision.Field{Name: name, Num: d.finite(), Kind: decision.Number})
+		d.field(name, decision.Number).Num = d.finite()
 	}
+}
+
+// field adds a field to the current row. It is filled in place: to copy one that was just
+// written makes the processor wait.
+func (d *decoder) field(name string, kind decision.ValueKind) *decision.Field {
+	d.rows = append(d.rows, decision.Field{})
+	f := &d.rows[len(d.rows)-1]
+	f.Name, f.Kind = name, kind
+	return f
 }
 
 // rowSet reads an array of strings.
@@ -122,11 +136,11 @@ func (d *decoder) rowSet(name string, start int) {
 			d.wrongf("attributes must have at most %d fields and members", maxRowFields)
 			d.Skip()
 		default:
-			d.rows = append(d.rows, decision.Field{Name: name, Text: d.str(0, maxRowText), Kind: decision.Member})
+			d.field(name, decision.Member).Text = d.str(0, maxRowText)
 		}
 	}
 	if empty {
-		d.rows = append(d.rows, decision.Field{Name: name, Kind: decision.EmptySet})
+		d.field(name, decision.EmptySet)
 	}
 }
 

@@ -180,10 +180,10 @@ func (rq *request) offers() {
 		if o.ID == "" {
 			continue
 		}
-		if _, twice := mem.ids[o.ID]; twice {
+		known := len(mem.ids)
+		if mem.ids[o.ID] = struct{}{}; len(mem.ids) == known {
 			rq.invalid("id", "%q is duplicated", clip(o.ID))
 		}
-		mem.ids[o.ID] = struct{}{}
 		offers = append(offers, o)
 	}
 	if len(offers) == 0 && !rq.failed {

@@ -147,6 +147,7 @@ func newServer(cfg Config, g gate, log zerolog.Logger, reg *prometheus.Registry)
 		Handler: s.handle, ErrorHandler: s.refuseMalformed, Name: serverName,
 		ReadTimeout: cfg.ReadTimeout, WriteTimeout: cfg.WriteTimeout, IdleTimeout: cfg.IdleTimeout,
 		ReadBufferSize: cfg.MaxHeaderBytes, MaxRequestBodySize: cfg.MaxBody,
+		WriteBufferSize: 8 << 10, // a ranking of 100 offers leaves in one system call
 		// The listener counts connections; one more worker than it admits.
 		Concurrency: cfg.MaxConns + 1,
 		// Bodies are read by the handlers (see bodyReader), never by the server.

@@ -82,6 +82,14 @@ func (f *Field) Numeric() (v float64, ok bool) {
 // fields of one name are adjacent only for the members of a set.
 type Row []Field
 
+// Before is a < b for the names of fields. Most differ in their first byte, which needs no call.
+func Before(a, b string) bool {
+	if a != "" && b != "" && a[0] != b[0] {
+		return a[0] < b[0]
+	}
+	return a < b
+}
+
 func compareFields(a, b Field) int {
 	if c := strings.Compare(a.Name, b.Name); c != 0 {
 		return c
@@ -101,10 +109,46 @@ func (r Row) Sort() Row {
 	})
 }
 
+// Order sorts rows whose fields mostly come in the order of the row before, as those of one
+// client do. It moves the fields as it moved them last time, and sorts only when that is wrong.
+type Order struct {
+	from  []int // where each field of the last sorted row had been
+	given Row
+}
+
+// Sort is Row.Sort. distinct is true when no two fields had the same name.
+func (o *Order) Sort(r Row) (sorted Row, distinct bool) {
+	if r.ascending() {
+		return r, true
+	}
+	o.given = append(o.given[:0], r...)
+	defer clear(o.given) // its strings belong to the caller
+	if len(o.from) == len(r) && o.move(r) {
+		return r, true
+	}
+	o.from = o.from[:0]
+	for i := range r {
+		o.from = append(o.from, i)
+	}
+	slices.SortStableFunc(o.from, func(a, b int) int { return compareFields(o.given[a], o.given[b]) })
+	if o.move(r) {
+		return r, true
+	}
+	return r.Sort(), false
+}
+
+// move fills r with the given fields, and reports whether their names ascend.
+func (o *Order) move(r Row) bool {
+	for i, from := range o.from {
+		r[i] = o.given[from]
+	}
+	return r.ascending()
+}
+
 // ascending reports whether every name is greater than the one before it.
 func (r Row) ascending() bool {
 	for i := 1; i < len(r); i++ {
-		if r[i].Name <= r[i-1].Name {
+		if !Before(r[i-1].Name, r[i].Name) {
 			return false
 		}
 	}
@@ -114,7 +158,7 @@ func (r Row) ascending() bool {
 // Find returns the range [i, j) of the fields named name; i == j when missing.
 func (r Row) Find(name string) (i, j int) {
 	for above := len(r); i < above; {
-		if middle := (i + above) / 2; r[middle].Name < name {
+		if middle := (i + above) / 2; Before(r[middle].Name, name) {
 			i = middle + 1
 		} else {
 			above = middle

@@ -1,8 +1,6 @@
 package learn
 
 import (
-	"slices"
-
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
@@ -40,11 +38,13 @@ func (s *Spec) AppendOffer(row decision.Row, offerID, categoryID, channelID stri
 			continue
 		}
 		name, at := OfferFields[i], len(row)
-		for at > 0 && row[at-1].Name > name {
+		for at > 0 && decision.Before(name, row[at-1].Name) {
 			at--
 		}
 		if at == 0 || row[at-1].Name != name {
-			row = slices.Insert(row, at, decision.Field{Name: name, Text: id, Kind: decision.Text})
+			row = append(row, decision.Field{})
+			copy(row[at+1:], row[at:])
+			row[at] = decision.Field{Name: name, Text: id, Kind: decision.Text}
 		}
 	}
 	return row

@@ -13,16 +13,15 @@ import (
 // rank scores the offers of the request and sorts them.
 func (s *Service) rank(ctx context.Context, req *Request, a *Answer) {
 	t := &a.target
-	a.Ranked = a.Ranked[:0]
+	a.Ranked = slices.Grow(a.Ranked[:0], len(req.Offers))[:len(req.Offers)]
+	for i := range a.Ranked {
+		a.Ranked[i] = OfferScore{Index: i}
+	}
 	if req.CustomerID != "" {
 		s.config.History.Customer(t.Ordinal, req.CustomerID, &a.past)
-	}
-	for i := range req.Offers {
-		o := OfferScore{Index: i}
-		if req.CustomerID != "" {
-			o.History, o.HasHistory = a.past.Summary(req.Offers[i].ID)
-		}
-		a.Ranked = append(a.Ranked, o)
+		a.past.Each(len(req.Offers), func(i int) string { return req.Offers[i].ID }, func(i int, history decision.Summary) {
+			a.Ranked[i].History, a.Ranked[i].HasHistory = history, true
+		})
 	}
 	a.Explained = req.Explain && explains(t.ModelType) && !t.bandit()
 	a.findInputs()

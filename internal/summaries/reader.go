@@ -86,20 +86,26 @@ func (r *Reader) read() (moved bool, err error) {
 	return false, nil
 }
 
-// Summary returns what the customer did with an offer; ok is false when nothing is known. It
-// allocates nothing and waits at most for the contact that is being applied to the same shard.
-func (r *Reader) Summary(offer string) (_ decision.Summary, ok bool) {
-	if r.table == nil {
-		return decision.Summary{}, false
+// Summary returns what the customer did with an offer; ok is false when nothing is known.
+func (r *Reader) Summary(offer string) (summary decision.Summary, ok bool) {
+	r.Each(1, func(int) string { return offer }, func(_ int, s decision.Summary) { summary, ok = s, true })
+	return summary, ok
+}
+
+// Each finds what the customer did with n different offers. It allocates nothing and waits at
+// most for the contact that is being applied to the same shard. The functions must not wait.
+func (r *Reader) Each(n int, offer func(i int) string, found func(i int, s decision.Summary)) {
+	switch {
+	case r.table == nil:
+	case r.onDisk:
+		for i := range n {
+			if at, ok := slices.BinarySearchFunc(r.offers, offer(i), func(s OfferSummary, id string) int { return strings.Compare(s.OfferID, id) }); ok {
+				found(i, r.offers[at].Summary)
+			}
+		}
+	default:
+		r.table.each(r.hash, r.customer, n, offer, found)
 	}
-	if !r.onDisk {
-		return r.table.summary(r.hash, r.customer, offer)
-	}
-	i, ok := slices.BinarySearchFunc(r.offers, offer, func(s OfferSummary, id string) int { return strings.Compare(s.OfferID, id) })
-	if !ok {
-		return decision.Summary{}, false
-	}
-	return r.offers[i].Summary, true
 }
 
 // Summaries returns what the customer did with every offer, the latest contact first.

@@ -49,27 +49,28 @@ type OfferSummary struct {
 	decision.Summary
 }
 
-// summary returns what a customer in memory did with an offer.
-func (t *Table) summary(hash uint64, customer, offer string) (_ decision.Summary, ok bool) {
+// each is Reader.Each for a customer in memory.
+func (t *Table) each(hash uint64, customer string, n int, offer func(i int) string, found func(i int, s decision.Summary)) {
 	sh := t.shards[shardOf(hash)].Load()
 	if sh == nil {
-		return decision.Summary{}, false
-	}
-	o := t.offers.find(offer)
-	if o == nil {
-		return decision.Summary{}, false
+		return
 	}
 	sh.mu.RLock()
 	defer sh.mu.RUnlock()
 	c := sh.findCustomer(hash, customer)
 	if c == 0 {
-		return decision.Summary{}, false
+		return
 	}
-	r := sh.findRow(c, o.number)
-	if r == 0 || o.dead.Load() {
-		return decision.Summary{}, false
+	for i, left := 0, sh.customers.at(c).offers; i < n && left > 0; i++ {
+		o := t.offers.find(offer(i))
+		if o == nil {
+			continue
+		}
+		if r := sh.findRow(c, o.number); r != 0 && !o.dead.Load() {
+			found(i, sh.rows.at(r).summary())
+			left--
+		}
 	}
-	return sh.rows.at(r).summary(), true
 }
 
 // collect copies the summaries of a customer in memory in no particular order.

@@ -163,7 +163,8 @@ func TestHotPathsAllocateNothing(t *testing.T) {
 	if got := testing.AllocsPerRun(100, func() { tn.Record(o, false, &limits) }); got != 0 {
 		t.Errorf("a contact of a known customer allocates %v times, want 0", got)
 	}
-	if got := testing.AllocsPerRun(100, func() { tn.summary(Hash("anna"), "anna", "loan") }); got != 0 {
+	var past Reader
+	if got := testing.AllocsPerRun(100, func() { past.Open(tn, "anna"); past.Summary("loan") }); got != 0 {
 		t.Errorf("Summary() allocates %v times, want 0", got)
 	}
 }

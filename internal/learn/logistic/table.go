@@ -82,7 +82,7 @@ func (t *table) ScoreShared(parts []learn.Part, over decision.Row) float64 {
 	z, offer := t.bias, t.offer(over)
 	for k := range parts {
 		p := parts[k]
-		if len(over) > 0 {
+		if len(over) > 0 && !decision.Before(t.fields[k].name, over[0].Name) {
 			var values decision.Row
 			if values, over = t.fields[k].find(over); values != nil {
 				p = t.fields[k].part(values)
@@ -151,7 +151,7 @@ func (f *field) find(row decision.Row) (values, rest decision.Row) {
 		switch {
 		case row[0].Name == f.name:
 			return encode.Cut(row)
-		case row[0].Name > f.name:
+		case decision.Before(f.name, row[0].Name):
 			return nil, row
 		}
 		row = row[1:]

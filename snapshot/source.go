@@ -53,6 +53,14 @@ func (s *Source) Section(name string) (io.ReadCloser, error) {
 	return s.open(info)
 }
 
+// SectionSize returns the bytes of a section, 0 when there is none.
+func (s *Source) SectionSize(name string) int64 {
+	if info, ok := s.files[name]; ok {
+		return info.Size
+	}
+	return 0
+}
+
 // Dir returns the path of a named directory, false when the snapshot has none
 // of this name. What is in it must not be changed: link or copy it elsewhere.
 func (s *Source) Dir(name string) (string, bool) {

@@ -20,14 +20,15 @@ var may = map[string][]string{
 	"internal/decision": {},
 	"internal/wire":     {},
 	"internal/hash":     {}, // every package may use it
+	"internal/intern":   {},
 	// What a request and the calls that it causes have in common.
 	"internal/trace":       {},
 	"internal/testenv":     {}, // for tests
 	"internal/certificate": {}, // both listeners have certificates from files
 	"internal/jsontext":    {"internal/decision"},
-	"internal/stored":      {},
+	"internal/stored":      {"internal/intern", "internal/jsontext"},
 	"internal/learn":       {"internal/decision", "internal/wire"},
-	"internal/learn/":      {"internal/decision", "internal/wire", "internal/learn", "internal/learn/"},
+	"internal/learn/":      {"internal/decision", "internal/intern", "internal/jsontext", "internal/wire", "internal/learn", "internal/learn/"},
 	"internal/catalogue":   {"internal/audit", "internal/decision", "internal/experiment", "internal/stored", "internal/wire"},
 	"internal/command":     {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/offers", "internal/optimization", "internal/stored", "internal/wire"},
 	"internal/history":     {"internal/command", "internal/decision", "internal/summaries", "internal/wire"},
@@ -54,7 +55,7 @@ var may = map[string][]string{
 	// Estimates of other policies from logged decisions.
 	"internal/evaluate/logged": {"internal/decision", "internal/decisionlog", "internal/evaluate"},
 	"internal/evaluate":        {"internal/decision", "internal/learn", "internal/learn/logistic"},
-	"internal/monitor":         {"internal/decision", "internal/learn", "internal/learn/predictors", "internal/learn/thompson", "internal/wire"},
+	"internal/monitor":         {"internal/decision", "internal/intern", "internal/learn", "internal/learn/predictors", "internal/learn/thompson", "internal/wire"},
 	// What optimizations of /api/v2 count and learn.
 	"internal/factorial":           {"internal/decision"},
 	"internal/factorial/posterior": {"internal/decision", "internal/factorial", "internal/learn/encode", "internal/wire"},

@@ -8,7 +8,9 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"unicode/utf16"
+	"unicode/utf8"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 )
@@ -78,6 +80,9 @@ func appendValue(dst []byte, v any) ([]byte, error) {
 }
 
 func compareUTF16(a, b string) int {
+	if utf8.RuneCountInString(a) == len(a) { // against ASCII all orders are the same
+		return strings.Compare(a, b)
+	}
 	return slices.Compare(utf16.Encode([]rune(a)), utf16.Encode([]rune(b)))
 }
 

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"crypto/sha256"
 	"iter"
 
 	"github.com/praetor-engine/praetor/api"
@@ -36,9 +37,7 @@ func (c *Chain) Link(e *Entry) error {
 		return err
 	}
 	e.TenantID, e.Before, e.After, e.PrevHash = c.TenantID, before, after, c.Head
-	if e.IntegrityHash, err = e.hash(); err != nil {
-		return err
-	}
+	e.IntegrityHash = sha256.Sum256(e.appendHashed(nil, before, after))
 	c.Head = e.IntegrityHash
 	c.Length++
 	return nil

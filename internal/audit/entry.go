@@ -68,6 +68,11 @@ func (e *Entry) AppendCanonical(dst []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return e.appendHashed(dst, before, after), nil
+}
+
+// appendHashed is AppendCanonical with Before and After in their canonical form.
+func (e *Entry) appendHashed(dst, before, after []byte) []byte {
 	dst = append(dst, "praetor audit 1\n"...)
 	dst = appendNetstring(dst, e.PrevHash.String())
 	for i, text := range e.texts() {
@@ -77,7 +82,7 @@ func (e *Entry) AppendCanonical(dst []byte) ([]byte, error) {
 		dst = appendNetstring(dst, *text)
 	}
 	dst = appendNetstring(dst, before)
-	return appendNetstring(dst, after), nil
+	return appendNetstring(dst, after)
 }
 
 func appendNetstring[T ~string | ~[]byte](dst []byte, s T) []byte {

@@ -40,11 +40,14 @@ func (a *Answers) Capture() *Capture {
 func (c *Capture) Append(b []byte) []byte {
 	b = wire.AppendVarint(append(b, formVersion), int64(c.swept))
 	b = wire.AppendUvarint(b, c.evicted)
-	n := 0
+	n, size := 0, 0
 	for _, q := range c.queues {
 		n += len(q)
+		for _, a := range q {
+			size += 2*minAnswerSize + len(a.Body)
+		}
 	}
-	b = wire.AppendUvarint(b, uint64(n))
+	b = wire.AppendUvarint(slices.Grow(b, size), uint64(n))
 	for _, q := range c.queues {
 		for _, a := range q {
 			b = a.append(b)

@@ -77,6 +77,9 @@ func readLearnMode(p *decision.Problems, lc *learningConfig) cron.Schedule {
 
 // ScheduleOf returns a model's schedule, nil when it has none.
 func ScheduleOf(m *catalogue.Model) cron.Schedule {
+	if string(m.LearningConfig) == "{}" { // most have this, and all are asked
+		return nil
+	}
 	var p decision.Problems
 	var lc learningConfig
 	if !readInto(&p, "learningConfig", m.LearningConfig, &lc) {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/intern"
 )
 
 // The bounds of what is stored of a bandit's arms.
@@ -43,6 +44,9 @@ func byOffer(a ArmCount, offerID string) int { return strings.Compare(a.OfferID,
 // addArms adds counts to those of a day, which are ascending and at most as many as
 // the nodes of a cluster can name.
 func addArms(to, arms []ArmCount) []ArmCount {
+	if len(to) == 0 {
+		to = slices.Grow(to, len(arms))
+	}
 	for _, a := range arms {
 		at, found := slices.BinarySearchFunc(to, a.OfferID, byOffer)
 		if !found {
@@ -102,7 +106,7 @@ func (c *armCounts) add(offerID string) *armCount {
 		all = maps.Clone(*old)
 	}
 	n := new(armCount)
-	all[strings.Clone(offerID)] = n
+	all[intern.Clone(offerID)] = n
 	c.counts.Store(&all)
 	return n
 }

@@ -63,6 +63,7 @@ func ReadSection(src *snapshot.Source, name string) (string, error) {
 	}
 	defer r.Close()
 	var b strings.Builder
+	b.Grow(int(min(max(src.SectionSize(name), 0), 256<<20))) // the size is not checked yet
 	if _, err := io.Copy(&b, r); err != nil {
 		return "", fmt.Errorf("engine: snapshot section %s: %w", name, err)
 	}

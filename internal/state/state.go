@@ -83,6 +83,9 @@ func appends(f func(b []byte) []byte) encoder {
 func returns(f func() ([]byte, error)) encoder {
 	return func(b []byte) ([]byte, error) {
 		form, err := f()
+		if len(b) == 0 {
+			return form, err // it may be large
+		}
 		return append(b, form...), err
 	}
 }

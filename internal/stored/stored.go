@@ -17,7 +17,6 @@
 package stored
 
 import (
-	"bytes"
 	"encoding"
 	"encoding/json"
 	"fmt"
@@ -26,6 +25,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
 // Marshal returns the stored form of a value.
@@ -77,6 +78,7 @@ func Members(v any) (map[string]Member, error) {
 type plan struct {
 	leaf   bool // by encoding/json: nothing in it can be left out
 	number bool // of these, an integer or a boolean that does not write itself
+	text   bool // or a string that does not
 	fields []field
 }
 
@@ -100,6 +102,8 @@ func planOf(t reflect.Type) *plan {
 		}
 	case reflect.Bool, reflect.Int, reflect.Int64, reflect.Uint32, reflect.Uint64:
 		p.number = !marshals(t)
+	case reflect.String:
+		p.text = !marshals(t) && t != reflect.TypeFor[json.Number]()
 	}
 	plans.Store(t, p)
 	return p
@@ -164,6 +168,25 @@ type encoder struct {
 
 func (e *encoder) text(s string) { e.form = append(e.form, s...) }
 
+// reserve doubles the memory of a form that is nearly full. append adds a quarter, and so
+// leaves four times the size of a large form as garbage.
+func (e *encoder) reserve() {
+	if n := len(e.form); n > cap(e.form)-cap(e.form)/16 {
+		e.form = slices.Grow(e.form, n)
+	}
+}
+
+// verbatim reports whether encoding/json surely leaves a text as it is: printable ASCII without
+// what it escapes for HTML, without backslashes, and without one more byte.
+func verbatim[T string | []byte](text T, without byte) bool {
+	for i := range len(text) {
+		if c := text[i]; c < ' ' || c > '~' || c == '<' || c == '>' || c == '&' || c == '\\' || c == without {
+			return false
+		}
+	}
+	return true
+}
+
 func (e *encoder) value(v reflect.Value) error {
 	if !v.IsValid() {
 		e.text("null")
@@ -190,6 +213,7 @@ func (e *encoder) value(v reflect.Value) error {
 		if i > 0 {
 			e.text(",")
 		}
+		e.reserve()
 		if err := e.value(v.Index(i)); err != nil {
 			return err
 		}
@@ -211,6 +235,12 @@ func (e *encoder) leaf(v reflect.Value, p *plan) error {
 	case p.number:
 		e.form = strconv.AppendBool(e.form, v.Bool())
 		return nil
+	case p.text && verbatim(v.String(), '"'):
+		e.form = jsontext.AppendString(e.form, v.String())
+		return nil
+	case v.Type() == reflect.TypeFor[json.RawMessage]() && verbatim(v.Bytes(), ' ') && jsontext.Check(v.Bytes()) == nil:
+		e.form = append(e.form, v.Bytes()...)
+		return nil
 	}
 	copied := reflect.New(v.Type())
 	copied.Elem().Set(v)
@@ -230,10 +260,7 @@ func (e *encoder) object(v reflect.Value, p *plan) error {
 		if err != nil || value.IsZero() {
 			continue
 		}
-		if !bytes.HasSuffix(e.form, []byte("{")) {
-			e.text(",")
-		}
-		e.text(`"` + f.name + `":`)
+		e.form = jsontext.AppendKey(e.form, f.name)
 		if err := e.value(value); err != nil {
 			return err
 		}

@@ -128,3 +128,19 @@ func TestMembers(t *testing.T) {
 		t.Errorf("of nil: %v, %v", all, err)
 	}
 }
+
+// Texts and JSON that are copied as they are have the bytes of encoding/json: digests depend on it.
+func FuzzLeaves(f *testing.F) {
+	for _, s := range []string{"", "a b", `"a"`, `{"a":[1,2]}`, `{"a": 1}`, `"<"`, `"&>"`, `"\\"`, "\"\u2028\"", "\x7f", "\xff", "{", "[1,\n2]"} {
+		f.Add(s)
+	}
+	f.Fuzz(func(t *testing.T, s string) {
+		for _, v := range []any{s, json.RawMessage(s), json.Number(s)} {
+			got, err := Marshal(v)
+			want, wantErr := json.Marshal(v)
+			if string(got) != string(want) || (err == nil) != (wantErr == nil) {
+				t.Fatalf("%T %q: got %q, %v, want %q, %v", v, s, got, err, want, wantErr)
+			}
+		}
+	})
+}

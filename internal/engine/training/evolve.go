@@ -62,6 +62,10 @@ func (v *Evolver) Look(ctx context.Context, now time.Time) {
 	}
 	for id, mr := range models.All() {
 		rec := mr.Record()
+		if rec.LastTrainedAt == 0 && !unregistered(rec) { // it has no step to take
+			delete(v.Again, id)
+			continue
+		}
 		if again, ok := v.Again[id]; v.seen[id] == rec && (!ok || now.Before(again)) {
 			continue
 		}

@@ -7,8 +7,9 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
-	"strings"
 	"sync/atomic"
+
+	"github.com/praetor-engine/praetor/internal/intern"
 )
 
 // MaxMass bounds the evidence of one arm. Beyond it a further outcome would
@@ -41,7 +42,7 @@ func (c *Cell[S, P]) Load() *P { return c.published.Load() }
 // never published looks absent to readers, so they see a whole P or none. The zero
 // value is an empty table; readers may have nil, which is empty too.
 //
-// It is an open-addressing hash table with linear probing, at most half full:
+// It is an open-addressing hash table with linear probing, at most two thirds full:
 // slots are only ever filled, a fuller table is copied to one twice as large,
 // so an addition costs O(1) amortised and a reader needs no lock. Readers that
 // still hold the smaller table miss only arms newer than it.
@@ -92,14 +93,15 @@ func (t *Table[S, P]) Find(id string) *Cell[S, P] {
 // State and calls Touch.
 func (t *Table[S, P]) Add(id string) *Cell[S, P] {
 	slots := load(&t.slots)
-	if 2*(len(t.cells)+1) > len(slots) {
-		slots = make([]atomic.Pointer[Cell[S, P]], max(2*len(slots), firstSlots))
+	if 3*(len(t.cells)+1) > 2*len(slots) {
+		grown := make([]atomic.Pointer[Cell[S, P]], max(2*len(slots), firstSlots))
 		for _, c := range t.cells {
-			t.place(slots, c)
+			t.place(grown, c)
 		}
-		t.slots.Store(&slots)
+		t.slots.Store(&grown)
+		slots = grown
 	}
-	c := &Cell[S, P]{ID: strings.Clone(id)}
+	c := &Cell[S, P]{ID: intern.Clone(id)}
 	t.place(slots, c)
 	t.cells = append(t.cells, c)
 	return c

@@ -2,12 +2,13 @@ package encode
 
 import (
 	"encoding/json"
-	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
 // Object is a JSON object read key by key. Everything that is wrong is noted in
@@ -15,7 +16,7 @@ import (
 // keys that nobody asks for are ignored.
 type Object struct {
 	path     string
-	members  map[string]json.RawMessage
+	members  []member // ascending by name
 	problems *decision.Problems
 	broken   bool // not an object, which was noted
 }
@@ -23,11 +24,47 @@ type Object struct {
 // ReadObject reads raw, whose place is path; nil or null is an empty object.
 func ReadObject(raw json.RawMessage, path string, problems *decision.Problems) Object {
 	o := Object{path: path, problems: problems}
-	if len(raw) > 0 && json.Unmarshal(raw, &o.members) != nil {
+	var ok bool
+	if o.members, ok = membersOf(raw); !ok {
 		problems.Addf(path, "must be an object, got %s", excerpt(raw))
 		o.broken = true
 	}
 	return o
+}
+
+// member is a key of an object. Its value shares memory with the object's JSON.
+type member struct {
+	name  string
+	value json.RawMessage
+}
+
+// membersOf splits an object. Of keys that are repeated the last one counts.
+func membersOf(raw json.RawMessage) (members []member, ok bool) {
+	switch {
+	case len(raw) == 0:
+	case raw[0] == '{' && jsontext.Check(raw) == nil:
+		var c jsontext.Cursor
+		c.Reset(raw)
+		for c.Open(); c.More(); {
+			members = append(members, member{strings.Clone(c.Text()), c.Skip()})
+		}
+	default: // encoding/json is slower, and reads more: null, deeper trees, broken UTF-8
+		var all map[string]json.RawMessage
+		if json.Unmarshal(raw, &all) != nil {
+			return nil, false
+		}
+		for name, value := range all {
+			members = append(members, member{name, value})
+		}
+	}
+	slices.SortStableFunc(members, func(a, b member) int { return strings.Compare(a.name, b.name) })
+	last := members[:0]
+	for i, m := range members {
+		if i+1 == len(members) || members[i+1].name != m.name {
+			last = append(last, m)
+		}
+	}
+	return last, true
 }
 
 // excerpt shows the client its own value, at most as long as a line bears.
@@ -52,23 +89,26 @@ func (o Object) Path(key string) string {
 func (o Object) Has(key string) bool { return o.get(key) != nil }
 
 func (o Object) get(key string) json.RawMessage {
-	raw := o.members[key]
-	if string(raw) == "null" {
+	i, ok := slices.BinarySearchFunc(o.members, key, func(m member, key string) int { return strings.Compare(m.name, key) })
+	if !ok || string(o.members[i].value) == "null" {
 		return nil
 	}
-	return raw
+	return o.members[i].value
 }
 
 // Keys returns the keys that are not null in ascending order.
 func (o Object) Keys() []string {
-	keys := slices.Collect(maps.Keys(o.members))
-	keys = slices.DeleteFunc(keys, func(k string) bool { return !o.Has(k) })
-	slices.Sort(keys)
-	return keys
+	return slices.DeleteFunc(o.Names(), func(k string) bool { return !o.Has(k) })
 }
 
 // Names returns all keys in ascending order.
-func (o Object) Names() []string { return slices.Sorted(maps.Keys(o.members)) }
+func (o Object) Names() (names []string) {
+	names = slices.Grow(names, len(o.members))
+	for _, m := range o.members {
+		names = append(names, m.name)
+	}
+	return names
+}
 
 // Object reads an object.
 func (o Object) Object(key string) Object { return ReadObject(o.get(key), o.Path(key), o.problems) }
@@ -79,8 +119,8 @@ func (o Object) Float(key string, def, low, high float64) float64 {
 	if raw == nil {
 		return def
 	}
-	var v float64
-	if json.Unmarshal(raw, &v) != nil || v < low || v > high {
+	v, err := strconv.ParseFloat(string(raw), 64)
+	if err != nil || v < low || v > high {
 		if low == -math.MaxFloat64 && high == math.MaxFloat64 {
 			o.problems.Addf(o.Path(key), "must be a finite number, got %s", excerpt(raw))
 		} else {
@@ -110,8 +150,8 @@ func (o Object) Int(key string, def, low, high int64) int64 {
 	if raw == nil {
 		return def
 	}
-	var v float64
-	if json.Unmarshal(raw, &v) != nil || v != math.Trunc(v) || v < float64(low) || v > float64(high) {
+	v, err := strconv.ParseFloat(string(raw), 64)
+	if err != nil || v != math.Trunc(v) || v < float64(low) || v > float64(high) {
 		o.problems.Addf(o.Path(key), "must be an integer from %d to %d, got %s", low, high, excerpt(raw))
 		return def
 	}

@@ -9,10 +9,9 @@ import (
 // posterior is the published belief about one arm's reward, Beta(alpha, beta).
 // It is immutable except for what is derived from it on demand.
 type posterior struct {
-	alpha, beta   float64
-	given         float64 // as in arm
-	cAlpha, cBeta float64 // c of the gamma variates that a draw needs
-	derived       atomic.Pointer[derived]
+	alpha, beta float64
+	given       float64 // as in arm
+	derived     atomic.Pointer[derived]
 }
 
 // derived is what only decisions with propensities need of a posterior.
@@ -22,7 +21,7 @@ type derived struct {
 }
 
 func newPosterior(alpha, beta, given float64) *posterior {
-	return &posterior{alpha: alpha, beta: beta, given: given, cAlpha: paperC(alpha), cBeta: paperC(beta)}
+	return &posterior{alpha: alpha, beta: beta, given: given}
 }
 
 func (p *posterior) mean() float64 { return p.alpha / (p.alpha + p.beta) }
@@ -65,7 +64,7 @@ func (d draw) less(o draw) bool {
 // parameter below 1 both may underflow, so it then works on their logarithms:
 // 1/(1+exp(ln Y − ln X)). Cost: 40 to 120 ns, no allocation.
 func (p *posterior) draw(rng *rand.Rand) draw {
-	a, b := gamma{p.alpha, p.cAlpha}, gamma{p.beta, p.cBeta}
+	a, b := gamma{p.alpha, paperC(p.alpha)}, gamma{p.beta, paperC(p.beta)}
 	if p.alpha >= 1 && p.beta >= 1 {
 		x, y := a.sample(rng), b.sample(rng)
 		return draw{value: x / (x + y)}

@@ -42,7 +42,7 @@ func (m *mailbox) post(l letter) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.waiting = append(m.waiting, l)
-	if !m.working {
+	if _, waits := l.message.(mark); !m.working && !waits {
 		m.working = true
 		go m.work()
 	}

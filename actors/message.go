@@ -81,6 +81,12 @@ type Adapted struct {
 // capture asks for the state as of all messages before it.
 type capture struct{ reply chan<- Captured }
 
+// mark is a capture that waits in an idle mailbox for the next message, or for a wake.
+type (
+	mark capture
+	wake struct{}
+)
+
 // stateJSON asks for the state in the API's shape.
 type stateJSON struct{ reply chan<- jsonReply }
 
@@ -105,12 +111,12 @@ type Captured struct {
 // StateJSON returns the state in the API's shape after every write sent before.
 func (m *Model) StateJSON(ctx context.Context) ([]byte, error) {
 	reply := make(chan jsonReply, 1)
-	m.send(stateJSON{reply})
+	if !m.ask(stateJSON{reply}) {
+		return nil, errGone(m.id)
+	}
 	select {
 	case r := <-reply:
 		return r.state, r.err
-	case <-m.gone:
-		return nil, errGone(m.id)
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
@@ -122,4 +128,16 @@ func (m *Model) Capture() <-chan Captured {
 	reply := make(chan Captured, 1)
 	m.send(capture{reply})
 	return reply
+}
+
+// Mark is Capture for very many models. An idle actor stays idle until its next write, or until
+// state is called. So the log does not wait for 100 000 goroutines, and the states are not all in
+// memory at once.
+func (m *Model) Mark() (state func() <-chan Captured) {
+	reply := make(chan Captured, 1)
+	m.send(mark{reply})
+	return func() <-chan Captured {
+		m.ask(wake{}) // an actor that was stopped answers before it ends
+		return reply
+	}
 }

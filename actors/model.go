@@ -114,13 +114,13 @@ func (a *modelActor) Receive(ctx actor.Context) {
 		}
 	case capture:
 		msg.reply <- a.captured()
+	case mark:
+		msg.reply <- a.captured()
 	case stateJSON:
 		msg.reply <- a.stateJSON()
 	case stop:
 		ctx.Stop(ctx.Self())
 		msg.pending.Done()
-	case *actor.Stopped:
-		close(a.model.gone)
 	}
 }
 

@@ -283,7 +283,6 @@ func TestAStoppedModelAnswersNotFound(t *testing.T) {
 	s := newSystem(t, nil)
 	m := s.Spawn(epsilonBirth("m"))
 	await(t, func(p *Pending) { m.Stop(p) })
-	<-m.gone
 	_, err := m.StateJSON(t.Context())
 	if decision.KindOf(err) != decision.KindNotFound {
 		t.Errorf("StateJSON() = %v, want not found", err)
@@ -356,4 +355,20 @@ func BenchmarkModel(b *testing.B) {
 	m.Stop(p)
 	p.Done()
 	<-p.Passed()
+}
+
+func TestAMarkHasTheStateOfItsPlace(t *testing.T) {
+	m := newSystem(t, nil).Spawn(epsilonBirth("m"))
+	for i, then := range []func(){
+		func() {},
+		func() { observe(t, m, 2, outcome("a", decision.Positive, 0)) },
+		func() { await(t, m.Stop) },
+	} {
+		want := <-m.Capture()
+		state := m.Mark()
+		then()
+		if got := <-state(); string(got.State) != string(want.State) {
+			t.Errorf("case %d: got the state %x, want %x", i, got.State, want.State)
+		}
+	}
 }

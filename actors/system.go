@@ -80,7 +80,9 @@ type Model struct {
 	root      *actor.RootContext
 	pid       *actor.PID
 	published atomic.Pointer[Published]
-	gone      chan struct{} // closed when the actor has stopped
+
+	mu      sync.Mutex
+	stopped bool
 }
 
 // Birth is what a model starts from: a binary state (from a snapshot), a fault
@@ -104,7 +106,7 @@ type Birth struct {
 // Spawn starts a model's actor. A model whose learner cannot be made starts
 // faulted: the entry is in the log and the other nodes see the same.
 func (s *System) Spawn(b Birth) *Model {
-	m := &Model{id: b.ID, root: s.actors.Root, gone: make(chan struct{})}
+	m := &Model{id: b.ID, root: s.actors.Root}
 	a := &modelActor{model: m, system: s, spec: b.Spec, evidence: evidence.New(b.Evidence)}
 	a.typ, _ = types.Of(b.Spec.Type)
 	a.begin(b)
@@ -138,7 +140,20 @@ func (m *Model) Send(message any) {
 // Stop ends the actor after the writes sent before; nothing may be sent after.
 func (m *Model) Stop(p *Pending) {
 	p.add()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.stopped = true
 	m.send(stop{p})
+}
+
+// ask sends a message that is sure to be delivered, or reports that the actor was stopped.
+func (m *Model) ask(message any) (sent bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.stopped {
+		m.send(message)
+	}
+	return !m.stopped
 }
 
 func (m *Model) send(message any) { m.root.Send(m.pid, message) }

@@ -4,6 +4,7 @@ package admission
 
 import (
 	"context"
+	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,7 +13,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
-// Outcomes cost what they teach: an update for each of the tenant's models that learn,
+// Outcomes cost what they teach: an update for each model that learns from them,
 // and a new view of each of these models for each command. Everybody's writes pass through
 // one log, and each waits for what is before it. So a tenant's outcomes go into the log in
 // portions, and only so many portions of one tenant are under way on a node: a write of
@@ -78,7 +79,7 @@ func (s *Shares) Drop(tenant string) { s.tenants.Delete(tenant) }
 
 // Share is one tenant's.
 type Share struct {
-	Learners atomic.Int64 // models that learn from every outcome
+	all, ofFamily atomic.Int64 // see SetLearners
 
 	mu      sync.Mutex
 	used    int64
@@ -90,17 +91,31 @@ type turn struct {
 	ready       chan struct{}
 }
 
+// SetLearners says how many models learn, and how many at most from the decisions of one family.
+func (s *Share) SetLearners(all, ofFamily int) {
+	s.all.Store(int64(all))
+	s.ofFamily.Store(int64(ofFamily))
+}
+
+// AllFamilies is the number of families that an outcome without a family concerns.
+const AllFamilies = math.MaxInt32
+
+// learners returns how many models at most get the outcomes of so many families.
+func (s *Share) learners(families int) int64 {
+	return max(min(s.all.Load(), int64(families)*s.ofFamily.Load()), 1)
+}
+
 // Portion returns how many outcomes a command of so many updates may have. When the views
 // alone cost more than that, it is as many as double their cost.
-func (s *Share) Portion(updates int64) int {
-	return int(max(updates/max(s.Learners.Load(), 1)-viewUpdates, viewUpdates))
+func (s *Share) Portion(families int, updates int64) int {
+	return int(max(updates/s.learners(families)-viewUpdates, viewUpdates))
 }
 
 // Enter waits for room for so many outcomes, where a command may cost so many updates;
 // leave gives it back.
-func (s *Share) Enter(ctx context.Context, outcomes int, updates int64) (cost int64, err error) {
+func (s *Share) Enter(ctx context.Context, outcomes, families int, updates int64) (cost int64, err error) {
 	limit := commandsUnderWay * updates
-	cost = min(int64(outcomes+viewUpdates)*max(s.Learners.Load(), 1), limit)
+	cost = min(int64(outcomes+viewUpdates)*s.learners(families), limit)
 	s.mu.Lock()
 	if len(s.waiting) == 0 && s.used+cost <= limit {
 		s.used += cost

@@ -13,11 +13,11 @@ import (
 func TestShare(t *testing.T) {
 	s := new(Share)
 	const whole = CommandUpdates - viewUpdates // outcomes of a command
-	s.Learners.Store(1)
+	s.SetLearners(1, 1)
 	ctx := t.Context()
 	var costs []int64
 	for range commandsUnderWay {
-		cost, err := s.Enter(ctx, whole, CommandUpdates)
+		cost, err := s.Enter(ctx, whole, 1, CommandUpdates)
 		if err != nil || cost != CommandUpdates {
 			t.Fatalf("enter() = %d, %v", cost, err)
 		}
@@ -25,7 +25,7 @@ func TestShare(t *testing.T) {
 	}
 	short, cancel := context.WithCancel(ctx)
 	gaveUp := make(chan error)
-	go func() { _, err := s.Enter(short, whole, CommandUpdates); gaveUp <- err }()
+	go func() { _, err := s.Enter(short, whole, 1, CommandUpdates); gaveUp <- err }()
 	waits := func(n int) {
 		t.Helper()
 		until(t, ctx, func() bool { s.mu.Lock(); defer s.mu.Unlock(); return len(s.waiting) == n })
@@ -34,7 +34,7 @@ func TestShare(t *testing.T) {
 	order := make(chan int)
 	for i := range 2 {
 		go func() {
-			if _, err := s.Enter(ctx, whole*(1+i*100), CommandUpdates); err != nil { // the second needs all of it
+			if _, err := s.Enter(ctx, whole*(1+i*100), 1, CommandUpdates); err != nil { // the second needs all of it
 				t.Error(err)
 			}
 			order <- i
@@ -85,6 +85,16 @@ func until(t testing.TB, ctx context.Context, is func() bool) {
 		case <-tick.C:
 		case <-ctx.Done():
 			t.Fatal("the condition did not come true in time")
+		}
+	}
+}
+
+func TestPortionsGoByTheFamiliesConcerned(t *testing.T) {
+	s := new(Share)
+	s.SetLearners(100_000, 2)
+	for families, want := range map[int]int{1: 4076, 16: 236, AllFamilies: viewUpdates} {
+		if got := s.Portion(families, CommandUpdates); got != want {
+			t.Errorf("%d families: got portions of %d, want %d", families, got, want)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package catalogue
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,13 +37,15 @@ type tenantDocument struct {
 	Sequence         uint64           `json:"sequence"`
 	Keys             []keyDocument    `json:"keys"`
 	OutcomeTypes     []typeDocument   `json:"outcomeTypes"`
-	Models           []modelDocument  `json:"models"`
+	Models           []*modelDocument `json:"models"`
 	Families         []familyDocument `json:"families,omitempty"`
 	RegistryRequests []decision.Time  `json:"registryRequests,omitempty"`
 	Audit            *auditDocument   `json:"audit,omitempty"`
 
 	DecisionLogs []decisionLogDocument `json:"decisionLogs,omitempty"`
 	Warehouse    *sourceDocument       `json:"warehouse,omitempty"`
+
+	captured []*ModelRecord // in any order; Registry makes Models of them
 }
 
 type keyDocument struct {
@@ -59,7 +60,7 @@ type typeDocument struct {
 }
 
 type modelDocument struct {
-	Model     Model             `json:"model"`
+	Model     *Model            `json:"model"`
 	Revision  uint64            `json:"revision"`
 	Sequence  uint64            `json:"sequence"`
 	Versions  []Version         `json:"versions"`
@@ -101,22 +102,34 @@ func (t *tenant) document() tenantDocument {
 		}
 		d.OutcomeTypes = append(d.OutcomeTypes, typeDocument{o.OutcomeType, o.sequence})
 	}
-	for _, m := range t.sortedModels() {
-		d.Models = append(d.Models, modelDocument{m.Model, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage})
-	}
+	d.captured = slices.AppendSeq(make([]*ModelRecord, 0, len(t.models)), maps.Values(t.models))
 	d.Families, d.RegistryRequests, d.Audit = t.familyDocuments(), slices.Clone(t.requests), t.audit.document()
 	d.DecisionLogs = t.decisionLogDocuments()
 	d.Warehouse = t.warehouse()
 	return d
 }
 
-// Registry returns the encoded registry: JSON.
-func (c *Capture) Registry() ([]byte, error) { return stored.Marshal(&c.doc) }
+// Registry returns the encoded registry: JSON. Models and families are sorted here and not by
+// Capture, for which the log waits.
+func (c *Capture) Registry() ([]byte, error) {
+	doc := c.doc
+	doc.Tenants = slices.Clone(doc.Tenants)
+	for i := range doc.Tenants {
+		d := &doc.Tenants[i]
+		for _, m := range d.captured {
+			d.Models = append(d.Models, &modelDocument{&m.Model, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage})
+		}
+		slices.SortFunc(d.Models, func(a, b *modelDocument) int { return strings.Compare(a.Model.ID, b.Model.ID) })
+		d.Families = slices.Clone(d.Families)
+		slices.SortFunc(d.Families, func(a, b familyDocument) int { return strings.Compare(a.Name, b.Name) })
+	}
+	return stored.Marshal(&doc)
+}
 
 // Restore reads a catalogue from what Registry wrote.
 func Restore(registry []byte) (*Catalogue, error) {
 	var doc document
-	if err := json.Unmarshal(registry, &doc); err != nil {
+	if err := stored.Unmarshal(registry, &doc); err != nil {
 		return nil, fmt.Errorf("catalogue: read the registry: %w", err)
 	}
 	c := New()
@@ -145,9 +158,9 @@ func (d *tenantDocument) tenant() (*tenant, error) {
 		Tenant:       Tenant{ID: d.ID, Name: d.Name, CreatedAt: d.CreatedAt, Sandbox: d.Sandbox, Move: d.Move, Origin: d.Origin, Ordinal: d.Ordinal},
 		keys:         map[string]*keyRecord{},
 		outcomeTypes: map[string]*typeRecord{},
-		models:       map[string]*ModelRecord{},
-		modelKeys:    map[string]string{},
-		families:     map[string]*family{},
+		models:       make(map[string]*ModelRecord, len(d.Models)),
+		modelKeys:    make(map[string]string, len(d.Models)),
+		families:     make(map[string]*family, len(d.Families)),
 		sequence:     d.Sequence,
 	}
 	for _, k := range d.Keys {
@@ -158,10 +171,13 @@ func (d *tenantDocument) tenant() (*tenant, error) {
 		t.putOutcomeType(o.Type, o.Sequence)
 	}
 	for _, m := range d.Models {
+		if m == nil || m.Model == nil {
+			return nil, fmt.Errorf("a model is empty")
+		}
 		if other, ok := t.modelKeys[m.Model.Key]; ok {
 			return nil, fmt.Errorf("models %q and %q have one key", other, m.Model.ID)
 		}
-		t.models[m.Model.ID] = &ModelRecord{m.Model, t.ID, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage}
+		t.models[m.Model.ID] = &ModelRecord{*m.Model, t.ID, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage}
 		t.modelKeys[m.Model.Key] = m.Model.ID
 	}
 	if len(t.models) != len(d.Models) {

@@ -3,9 +3,7 @@ package catalogue
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -97,12 +95,13 @@ func (c *Catalogue) EachChampion(f func(tenantID, family, modelID string)) {
 	}
 }
 
-// ChampionOf returns the id of a family's champion, empty when there is none.
-func (c *Catalogue) ChampionOf(tenantID, family string) string {
-	if t := c.tenants[tenantID]; t != nil {
-		return t.champion(family)
+// Members returns the ids of a family's models, valid until the next change, and that of its
+// champion, empty when there is none.
+func (c *Catalogue) Members(tenantID, name string) (ids []string, champion string) {
+	if t := c.tenants[tenantID]; t != nil && t.families[name] != nil {
+		return t.families[name].members, t.champion(name)
 	}
-	return ""
+	return nil, ""
 }
 
 // champion returns the id of a family's champion, empty when there is none.
@@ -173,9 +172,10 @@ type familyDocument struct {
 	History  []api.FamilyEvent `json:"history,omitempty"`
 }
 
-func (t *tenant) familyDocuments() []familyDocument {
-	var all []familyDocument
-	for _, f := range slices.SortedFunc(maps.Values(t.families), func(a, b *family) int { return strings.Compare(a.name, b.name) }) {
+// familyDocuments returns the families in any order.
+func (t *tenant) familyDocuments() (all []familyDocument) {
+	all = slices.Grow(all, len(t.families))
+	for _, f := range t.families {
 		all = append(all, familyDocument{f.name, f.sequence, f.history})
 	}
 	return all

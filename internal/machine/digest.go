@@ -73,7 +73,7 @@ func (p *PendingDigest) Wait(ctx context.Context) (Digest, error) {
 	d.Registry, d.Monitoring = fmt.Sprintf("%016x", registry.Sum64()), d.Parts[state.Monitoring]
 	for _, c := range p.models {
 		select {
-		case captured := <-c.state:
+		case captured := <-c.state():
 			d.Models[c.id] = digestOf(captured)
 			if captured.Outdated {
 				d.Outdated = append(d.Outdated, c.id)

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/praetor-engine/praetor/internal/modelconfig"
 	"github.com/praetor-engine/praetor/internal/part"
 	"github.com/praetor-engine/praetor/internal/scoring"
 
@@ -28,7 +29,7 @@ type Directory struct {
 	models     atomic.Pointer[Models]
 	tenants    atomic.Pointer[map[string]catalogue.Tenant]
 	champions  atomic.Pointer[map[familyKey]*Model]
-	silent     Families
+	silent     modelconfig.SilentFamilies
 	changes    atomic.Uint64 // of models, see ModelChanges
 	audits     sync.Map      // of auditChain, by tenant; "" is the operator
 
@@ -70,8 +71,8 @@ func (mr *Model) replace(rec *catalogue.ModelRecord) {
 
 func (mr *Model) set(rec *catalogue.ModelRecord, spec *learn.Spec, counts *evidence.Config) {
 	mr.replace(rec)
-	mr.directory.silent.count(mr.TenantID, mr.spec, -1)
-	mr.directory.silent.count(mr.TenantID, spec, 1)
+	mr.directory.silent.Count(mr.TenantID, mr.spec, -1)
+	mr.directory.silent.Count(mr.TenantID, spec, 1)
 	mr.spec = spec
 	_, known := types.Of(spec.Type)
 	mr.learns = known && (counts.Learns || counts.Mode != evidence.Off)
@@ -91,6 +92,9 @@ func (d *Directory) Models() *Models { return d.models.Load() }
 // ModelChanges rises with every change of what the catalogue has of a model. Who looks for
 // such changes need not look at all models to find that there are none.
 func (d *Directory) ModelChanges() uint64 { return d.changes.Load() }
+
+// SilentFamilies returns the families whose silent decisions some model learns from.
+func (d *Directory) SilentFamilies() *modelconfig.SilentFamilies { return &d.silent }
 
 // Tenants returns the tenants by id. The map is immutable, as are the others that the
 // directory returns.
@@ -302,21 +306,4 @@ func (mr *Model) Scorable() (scoring.Model, error) {
 		Model: m, TenantID: mr.TenantID, Ordinal: mr.Ordinal, View: p.View, Spec: p.Spec, Evidence: p.Evidence,
 		Track: mr.track, Log: mr.directory.logged(rec),
 	}, nil
-}
-
-// answered marks the decision of an outcome, where this node made it, as one whose silence
-// means nothing any more: when the outcome was a label for every model that learns from
-// silence.
-func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) {
-	if m.local.Pending == nil || o.Type == decision.NoResponse {
-		return
-	}
-	m.local.Pending.Label(t.Ordinal, t.ID, o.DecisionID, ctx.at, o.Class == decision.Positive, func(family string) bool {
-		for _, mr := range t.models {
-			if mr.spec.LearnsSilence(family) && !mr.spec.Labelled(o) {
-				return false
-			}
-		}
-		return true
-	})
 }

@@ -77,7 +77,9 @@ type Checker interface {
 type tenantRuntime struct {
 	catalogue.Tenant
 	models map[string]*Model
-	share  *admission.Share // of the log; nil before the first outcome
+	// guests also learn from other families than their own; see survey.
+	guests   []*Model
+	surveyed uint64 // Directory.ModelChanges at that time
 	// batch has what this entry recorded so far; the first sent of it went to
 	// the actors, which share it and read only.
 	batch []decision.Outcome
@@ -249,29 +251,6 @@ func (m *Machine) applyOnce(ctx *entryContext, h *command.Header, payload string
 		}
 	}
 	return &reply{value: value, err: err}
-}
-
-// flush sends what the entry recorded so far to the learning models.
-func (m *Machine) flush(ctx *entryContext) {
-	for _, t := range ctx.tenants {
-		batch := t.batch[t.sent:]
-		if len(batch) == 0 {
-			continue
-		}
-		t.sent = len(t.batch)
-		learners := int64(0)
-		for _, mr := range t.models {
-			if mr.learns {
-				learners++
-				since, trained := mr.Record().StateSince()
-				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Pending: ctx.pending})
-			}
-		}
-		if t.share == nil {
-			t.share = m.Shares.Of(t.ID)
-		}
-		t.share.Learners.Store(learners)
-	}
 }
 
 // Close ends the actors and closes the history; the log must be closed before.

@@ -92,7 +92,8 @@ func (m *Machine) retire(ctx *entryContext, t *tenantRuntime, id string) {
 	mr := t.models[id]
 	delete(t.models, id)
 	m.Directory.Models().remove(id)
-	m.Directory.silent.count(t.ID, mr.spec, -1)
+	m.Directory.changes.Add(1)
+	m.Directory.silent.Count(t.ID, mr.spec, -1)
 	for _, s := range m.Book.Drop(t.ID, id, ctx.at) {
 		ctx.alerts = append(ctx.alerts, closedAlert(s))
 	}

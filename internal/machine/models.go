@@ -10,7 +10,7 @@ import (
 // called of nil, which has none.
 type Models struct {
 	byID  sync.Map // of *Model
-	byKey sync.Map // of ids, by modelKey
+	byKey sync.Map // of *Model, by modelKey
 }
 
 // Get returns a model, nil where there is none.
@@ -28,9 +28,10 @@ func (m *Models) ID(tenantID, key string) (id string, ok bool) {
 	if m == nil {
 		return "", false
 	}
-	found, _ := m.byKey.Load(modelKey{tenantID, key})
-	id, ok = found.(string)
-	return id, ok
+	if found, ok := m.byKey.Load(modelKey{tenantID, key}); ok {
+		return found.(*Model).ID, true
+	}
+	return "", false
 }
 
 // All ranges over the models by id.
@@ -45,7 +46,7 @@ func (m *Models) All() iter.Seq2[string, *Model] {
 // put adds a model.
 func (m *Models) put(mr *Model) {
 	m.byID.Store(mr.ID, mr)
-	m.byKey.Store(modelKey{mr.TenantID, mr.Record().Key}, mr.ID)
+	m.byKey.Store(modelKey{mr.TenantID, mr.Record().Key}, mr)
 }
 
 // remove removes a model.

@@ -272,7 +272,8 @@ func (m *Machine) stopOptimizations(ctx *entryContext, tenant string) {
 func (m *Machine) captureOptimizations(what func(*actors.Optimization) <-chan actors.Captured) []capturedModel {
 	var all []capturedModel
 	for _, rt := range m.serving {
-		all = append(all, capturedModel{rt.ID, what(rt.Actor)})
+		state := what(rt.Actor)
+		all = append(all, capturedModel{rt.ID, func() <-chan actors.Captured { return state }})
 	}
 	slices.SortFunc(all, func(a, b capturedModel) int { return cmp.Compare(a.id, b.id) })
 	return all

@@ -69,7 +69,7 @@ func displaced(m *Machine, tenant string, c any) (id, action string) {
 	if err != nil {
 		return "", ""
 	}
-	if id = m.Catalogue.ChampionOf(tenant, rec.Family); id == rec.ID {
+	if _, id = m.Catalogue.Members(tenant, rec.Family); id == rec.ID {
 		return "", ""
 	}
 	return id, "displace"

@@ -31,7 +31,7 @@ type machineCapture struct {
 
 type capturedModel struct {
 	id    string
-	state <-chan actors.Captured
+	state func() <-chan actors.Captured
 }
 
 // Capture posts a marker into every mailbox and takes the rest by reference:
@@ -47,21 +47,21 @@ func (m *Machine) Capture(uint64) (cluster.Capture, error) {
 	}, nil
 }
 
-// captureModels posts a marker into every mailbox, ordered by the models' ids.
+// captureModels posts a marker into every mailbox.
 func (m *Machine) captureModels() []capturedModel {
 	var all []capturedModel
 	for _, t := range m.tenants {
 		for _, mr := range t.models {
-			all = append(all, capturedModel{mr.ID, mr.Actor.Capture()})
+			all = append(all, capturedModel{mr.ID, mr.Actor.Mark()})
 		}
 	}
-	slices.SortFunc(all, func(a, b capturedModel) int { return strings.Compare(a.id, b.id) })
 	return all
 }
 
 // Persist writes the snapshot. The history's checkpoint may hold more than the
 // cut and never less.
 func (c *machineCapture) Persist(w *snapshot.Writer) error {
+	slices.SortFunc(c.models, func(a, b capturedModel) int { return strings.Compare(a.id, b.id) })
 	for _, p := range c.parts {
 		form, err := p.Encode(nil)
 		if err == nil && (len(form) > 0 || !p.Later) {
@@ -107,7 +107,7 @@ func writeSection(w *snapshot.Writer, name string, write func(io.Writer) error) 
 func writeModels(w io.Writer, models []capturedModel) error {
 	b := wire.AppendUvarint([]byte{state.ModelsVersion}, uint64(len(models)))
 	for _, m := range models {
-		b = state.AppendModel(b, m.id, <-m.state)
+		b = state.AppendModel(b, m.id, <-m.state())
 		if _, err := w.Write(b); err != nil {
 			return err
 		}
@@ -177,7 +177,7 @@ func (m *Machine) stopActors() {
 	pending := actors.NewPending()
 	for _, t := range m.tenants {
 		for _, mr := range t.models {
-			m.Directory.silent.count(t.ID, mr.spec, -1)
+			m.Directory.silent.Count(t.ID, mr.spec, -1)
 			mr.Actor.Stop(pending)
 		}
 	}

@@ -22,10 +22,10 @@ func TestRestoreWithoutOneModel(t *testing.T) {
 	l.apply(recordCommand(mixed(20)...))
 	damage := func(c *machineCapture) {
 		i := slices.IndexFunc(c.models, func(m capturedModel) bool { return m.id == "bad" })
-		<-c.models[i].state
+		<-c.models[i].state()
 		state := make(chan actors.Captured, 1)
 		state <- actors.Captured{State: []byte("no state"), Evidence: []byte("no evidence")}
-		c.models[i].state = state
+		c.models[i].state = func() <-chan actors.Captured { return state }
 	}
 
 	restored, damaged := newLogless(t), l.snapshotOf(damage)

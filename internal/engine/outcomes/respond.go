@@ -80,14 +80,14 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 // record proposes the outcomes that have no error, in portions that other tenants need
 // not wait long for. Once some are recorded, what goes wrong is the error of the rest.
 func (s *Outcomes) record(ctx context.Context, w *core.Write, outcomes []machine.OutcomeInput, checked []machine.OutcomeResult, valid int) ([]machine.OutcomeResult, core.Receipt, error) {
-	share := s.Machine.Shares.Of(w.Principal.TenantID)
-	if valid <= share.Portion(s.Machine.Shares.Updates()) {
+	share, families := s.Machine.Shares.Of(w.Principal.TenantID), familiesOf(outcomes)
+	if valid <= share.Portion(families, s.Machine.Shares.Updates()) {
 		return s.proposePortion(ctx, w, share, outcomes, checked, valid)
 	}
 	results := make([]machine.OutcomeResult, 0, valid)
 	var receipt core.Receipt
 	for from := 0; len(results) < valid; {
-		to, n, portion := from, 0, share.Portion(s.Machine.Shares.Updates()) // another tenant may have come
+		to, n, portion := from, 0, share.Portion(families, s.Machine.Shares.Updates()) // another tenant may have come
 		for ; to < len(outcomes) && n < portion; to++ {
 			if checked[to].Err == nil {
 				n++
@@ -108,9 +108,22 @@ func (s *Outcomes) record(ctx context.Context, w *core.Write, outcomes []machine
 	return results, receipt, nil
 }
 
+// familiesOf returns how many families the outcomes concern at most.
+func familiesOf(outcomes []machine.OutcomeInput) (n int) {
+	for i := range outcomes {
+		switch {
+		case outcomes[i].Family == "":
+			return admission.AllFamilies
+		case i == 0 || outcomes[i].Family != outcomes[i-1].Family:
+			n++
+		}
+	}
+	return n
+}
+
 // proposePortion proposes outcomes when the tenant's share has room for them.
 func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, share *admission.Share, outcomes []machine.OutcomeInput, checked []machine.OutcomeResult, valid int) ([]machine.OutcomeResult, core.Receipt, error) {
-	cost, err := share.Enter(ctx, valid, s.Machine.Shares.Updates())
+	cost, err := share.Enter(ctx, valid, familiesOf(outcomes), s.Machine.Shares.Updates())
 	if err != nil {
 		return nil, core.Receipt{}, err
 	}

@@ -1,4 +1,4 @@
-package machine
+package modelconfig
 
 import (
 	"sync"
@@ -6,29 +6,31 @@ import (
 	"github.com/praetor-engine/praetor/internal/learn"
 )
 
-// Families are the families whose silent decisions some model learns from. Any goroutine may
+// SilentFamilies are the families whose silent decisions some model learns from. Any goroutine may
 // ask; they are counted while models come, change and go, so that asking costs nothing.
-type Families struct {
+type SilentFamilies struct {
 	mu     sync.RWMutex
 	models map[familyKey]int // how many learn from the family's silence
 }
 
+type familyKey struct{ tenantID, family string }
+
 // Has reports whether a model learns from the silence of a family's decisions.
-func (f *Families) Has(tenantID, family string) bool {
+func (f *SilentFamilies) Has(tenantID, family string) bool {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return f.models[familyKey{tenantID, family}] > 0 || f.models[familyKey{tenantID, learn.AllFamilies}] > 0
 }
 
 // Any reports whether there is such a family.
-func (f *Families) Any() bool {
+func (f *SilentFamilies) Any() bool {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return len(f.models) > 0
 }
 
-// count adds models with a spec, or removes them; nil has no family.
-func (f *Families) count(tenantID string, spec *learn.Spec, models int) {
+// Count adds models with a spec, or removes them; nil has no family.
+func (f *SilentFamilies) Count(tenantID string, spec *learn.Spec, models int) {
 	if spec == nil || !spec.Reward.Silence {
 		return
 	}
@@ -44,6 +46,3 @@ func (f *Families) count(tenantID string, spec *learn.Spec, models int) {
 		}
 	}
 }
-
-// SilentFamilies returns the families whose silent decisions some model learns from.
-func (d *Directory) SilentFamilies() *Families { return &d.silent }

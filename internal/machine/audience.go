@@ -1,0 +1,93 @@
+package machine
+
+import (
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/praetor-engine/praetor/actors"
+	"github.com/praetor-engine/praetor/internal/decision"
+)
+
+// flush sends what the entry recorded so far to the models that may learn from it.
+func (m *Machine) flush(ctx *entryContext) {
+	for _, t := range ctx.tenants {
+		batch := t.batch[t.sent:]
+		if len(batch) == 0 {
+			continue
+		}
+		t.sent = len(t.batch)
+		var families []string
+		for i := range batch {
+			if i == 0 || batch[i].Family != batch[i-1].Family {
+				families = append(families, batch[i].Family)
+			}
+		}
+		slices.Sort(families)
+		for mr := range m.audience(t, slices.Compact(families)...) {
+			if mr.learns {
+				since, trained := mr.Record().StateSince()
+				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Pending: ctx.pending})
+			}
+		}
+	}
+}
+
+// audience ranges over the models that may learn from outcomes of different families, each
+// once. So an outcome costs what its family costs, however many others the tenant has. An
+// outcome without a family is for all.
+func (m *Machine) audience(t *tenantRuntime, families ...string) iter.Seq[*Model] {
+	m.survey(t)
+	if slices.Contains(families, "") {
+		return maps.Values(t.models)
+	}
+	all := slices.Clone(t.guests)
+	for _, family := range families {
+		members, _ := m.Catalogue.Members(t.ID, family)
+		for _, id := range members {
+			if mr := t.models[id]; !mr.guest() {
+				all = append(all, mr)
+			}
+		}
+	}
+	return slices.Values(all)
+}
+
+func (mr *Model) guest() bool { return len(mr.spec.Filter.Families) > 0 }
+
+// survey finds a tenant's guests, and what its outcomes cost, when models have changed.
+func (m *Machine) survey(t *tenantRuntime) {
+	if t.surveyed == m.Directory.ModelChanges() {
+		return
+	}
+	t.surveyed, t.guests = m.Directory.ModelChanges(), nil
+	learners, largest := 0, 0
+	for _, mr := range t.models {
+		if mr.guest() {
+			t.guests = append(t.guests, mr)
+		}
+		if mr.learns {
+			learners++
+			members, _ := m.Catalogue.Members(t.ID, mr.spec.Family)
+			largest = max(largest, len(members))
+		}
+	}
+	m.Shares.Of(t.ID).SetLearners(learners, largest+len(t.guests))
+}
+
+// answered marks the decision of an outcome, where this node made it, as one whose silence
+// means nothing any more: when the outcome was a label for every model that learns from
+// silence.
+func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) {
+	if m.local.Pending == nil || o.Type == decision.NoResponse {
+		return
+	}
+	m.local.Pending.Label(t.Ordinal, t.ID, o.DecisionID, ctx.at, o.Class == decision.Positive, func(family string) bool {
+		for mr := range m.audience(t, family) {
+			if mr.spec.LearnsSilence(family) && !mr.spec.Labelled(o) {
+				return false
+			}
+		}
+		return true
+	})
+}

@@ -1,15 +1,12 @@
 package bench
 
 import (
-	"cmp"
+	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strconv"
-	"sync"
-	"sync/atomic"
+	"strings"
 	"time"
 
 	"github.com/praetor-engine/praetor/api"
@@ -20,6 +17,7 @@ import (
 // ManyModelsPlan says how many.
 type ManyModelsPlan struct {
 	Models int `default:"100000" placeholder:"N" help:"Bandits with ten arms each (${default})."`
+	Nodes  int `default:"1" placeholder:"N" help:"Nodes of the cluster; the leader gets the requests (${default})."`
 }
 
 const (
@@ -28,8 +26,8 @@ const (
 	manyShare, manyBytes, manySeconds = 0.9, 4096, 10
 )
 
-// ManyModels measures what many idle models cost: memory, scores a second, and the time that a
-// killed node needs until it is ready again.
+// ManyModels measures what many models cost: the time that a killed node needs until it is ready
+// again, memory, scores and outcomes a second, and pauses of the garbage collector.
 func (o *Options) ManyModels(ctx context.Context, plan ManyModelsPlan) (_ *results.Report, err error) {
 	dir, remove, err := o.workDir()
 	if err != nil {
@@ -37,105 +35,135 @@ func (o *Options) ManyModels(ctx context.Context, plan ManyModelsPlan) (_ *resul
 	}
 	defer remove()
 	r := &results.Report{
-		Name:   fmt.Sprintf("models: %d bandits", plan.Models),
-		Method: fmt.Sprintf("one node; thompson_bandits with %d arms; closed loop of scores on %d connections, to one model and to each in turn; then kill -9 and a start", manyArms, scoreConns),
+		Name:   fmt.Sprintf("models: %d bandits, nodes: %d", plan.Models, plan.Nodes),
+		Method: fmt.Sprintf("thompson_bandits with %d arms, each in a family of its own; kill -9 and a start; closed loops on %d connections, to one model and to each in turn", manyArms, scoreConns),
 	}
 	if r.Machine, err = results.Describe(dir); err != nil {
 		return nil, err
 	}
-	admin, err := freeAddr()
+	t, err := o.startTrio(ctx, dir, plan.Nodes, append([]string{"--max-models=" + strconv.Itoa(plan.Models+len(learners()))}, siteFlags...)...)
 	if err != nil {
 		return nil, err
 	}
-	data, flags := filepath.Join(dir, "engine"), []string{"--admin-listen=" + admin, "--max-models=" + strconv.Itoa(plan.Models+1)}
-	e, err := o.StartEngine(ctx, data, "", flags...)
-	if err != nil {
+	defer func() { err = errors.Join(err, t.Close()) }()
+	m := &many{trio: t, options: o, report: r, count: plan.Models}
+	if m.engine, err = t.leader(ctx); err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, e.Stop()) }()
-	e.admin = cmp.Or(e.admin, admin) // a profiled node has one already
-	var ids []string
-	grown, err := e.grown(ctx, func() (err error) {
-		ids, err = o.createMany(ctx, e, plan.Models)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	one, err := e.scoresOf("one model", ids[:1])
-	if err != nil {
-		return nil, err
-	}
-	all, err := e.scoresOf("all models", ids)
-	if err != nil {
-		return nil, err
-	}
-	if err := o.alternate(ctx, one, all); err != nil {
-		return nil, err
-	}
-	r.Rows, r.Ratios = []results.Row{one.row("scores"), all.row("scores")}, []results.Ratio{ratio(all, one, manyShare)}
-	if err := e.Kill(); err != nil {
-		return nil, err
-	}
-	began := time.Now()
-	if e, err = o.StartEngine(ctx, data, e.Key, flags...); err != nil {
-		return nil, err
-	}
-	r.Figures = []results.Figure{
-		{Name: "a model", Unit: "bytes of memory", Value: results.Summarize([]float64{grown / float64(plan.Models)}), AtMost: manyBytes},
-		{Name: "kill -9 and start to ready", Unit: "s", Value: results.Summarize([]float64{time.Since(began).Seconds()}), AtMost: manySeconds},
+	for _, step := range []func(context.Context) error{m.idle, m.busy} {
+		if err := step(ctx); err != nil {
+			return nil, err
+		}
 	}
 	return r, nil
 }
 
-// createMany makes n bandits whose arms have evidence from elsewhere, and returns their ids.
-func (o *Options) createMany(ctx context.Context, e *Engine, n int) ([]string, error) {
-	arms := map[string]any{}
-	for i := range manyArms {
-		arms["offer-"+strconv.Itoa(i)] = map[string]any{"rate": 0.1, "weight": 10 + i}
-	}
-	ids, errs := make([]string, n), make([]error, scoreConns)
-	var next atomic.Int64
-	var group sync.WaitGroup
-	for worker := range errs {
-		group.Go(func() {
-			for {
-				i := int(next.Add(1) - 1)
-				if i >= n {
-					return
-				}
-				key := "bandit-" + strconv.Itoa(i)
-				m, err := e.Models.Create(ctx, api.NewModel{Key: key, Name: key, ModelType: "thompson_bandit", Status: "active", Config: map[string]any{"bootstrap": arms}})
-				if err != nil {
-					errs[worker] = fmt.Errorf("bench: create model %s: %w", key, err)
-					return
-				}
-				ids[i] = m.ID
-				if i%max(n/10, 1) == 0 {
-					o.logf("  %d of %d models", i, n)
-				}
-			}
-		})
-	}
-	group.Wait()
-	return ids, errors.Join(errs...)
+// many is a measurement of many models.
+type many struct {
+	*trio
+	engine  *Engine // the leader
+	options *Options
+	report  *results.Report
+	count   int
+	empty   float64 // live memory without the models
 }
 
-// scoresOf are scores of models in turn.
-func (e *Engine) scoresOf(name string, ids []string) (*variant, error) {
-	w, err := newWorkload()
+func (m *many) note(name, unit string, value, atMost float64) {
+	m.options.logf("  %s: %.1f %s", name, value, unit)
+	m.report.Figures = append(m.report.Figures, results.Figure{Name: name, Unit: unit, Value: results.Summarize([]float64{value}), AtMost: atMost})
+}
+
+// idle makes the models, whose arms have evidence from elsewhere, and restarts.
+func (m *many) idle(ctx context.Context) (err error) {
+	if m.empty, err = m.engine.live(ctx); err != nil {
+		return err
+	}
+	arms := make([]string, manyArms)
+	for i := range arms {
+		arms[i] = fmt.Sprintf(`"offer-%d":{"rate":0.1,"weight":%d}`, i, 10+i)
+	}
+	load := &generator.Load{Addr: m.engine.Addr, Conns: scoreConns, Units: generator.OneUnit}
+	for i := range m.count {
+		body := fmt.Appendf(nil, `{"key":"bandit-%d","name":"bandit-%[1]d","modelType":"thompson_bandit","status":"active","config":{"bootstrap":{%s}}}`, i, strings.Join(arms, ","))
+		load.Requests = append(load.Requests, generator.PrepareRequest("/api/v1/algorithm-models", m.key, body))
+	}
+	run, err := load.Once(ctx, time.Hour)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	requests := make([][]byte, max(len(ids), scoreRequests))
-	for i := range requests {
-		_, row := w.visitor()
-		b, err := json.Marshal(api.ScoreRequest{Attributes: row})
-		if err != nil {
-			return nil, fmt.Errorf("bench: %w", err)
+	m.note("creation", "models/s", run.Rate(), 0)
+	if err := m.restartAll(ctx, "kill -9 right after the creation, to ready"); err != nil {
+		return err
+	}
+	if err := m.restartAll(ctx, "kill -9 after a snapshot, to ready"); err != nil {
+		return err
+	}
+	return m.memory(ctx, "an idle model", manyBytes)
+}
+
+// restartAll kills and starts all nodes. They take a snapshot afterwards.
+func (m *many) restartAll(ctx context.Context, name string) (err error) {
+	for _, n := range m.Nodes {
+		err = errors.Join(err, n.Kill())
+	}
+	began := time.Now()
+	if err := errors.Join(err, m.Start(ctx)); err != nil {
+		return err
+	}
+	if err := m.AwaitReady(ctx); err != nil {
+		return err
+	}
+	m.note(name, "s", time.Since(began).Seconds(), manySeconds)
+	m.engine, err = m.leader(ctx)
+	for _, n := range m.Nodes {
+		err = errors.Join(err, n.Snapshot(ctx))
+	}
+	return err
+}
+
+func (m *many) memory(ctx context.Context, name string, atMost float64) error {
+	live, err := m.engine.live(ctx)
+	m.note(name, "bytes of memory", (live-m.empty)/float64(m.count), atMost)
+	return err
+}
+
+// busy holds requests to all models against requests to one.
+func (m *many) busy(ctx context.Context) error {
+	for _, kind := range []traffic{{name: "score?explain=false", unit: "scores"}, {name: "score-offer-set", unit: "decisions with outcomes", dial: dialLate}} {
+		one, errOne := m.variant(kind, 1)
+		all, errAll := m.variant(kind, m.count)
+		if err := errors.Join(errOne, errAll); err != nil {
+			return err
 		}
-		requests[i] = generator.PrepareRequest("/api/v1/algorithm-models/"+ids[i%len(ids)]+"/score?explain=false", e.Key, b)
+		first, err := all.load.Once(ctx, time.Hour) // makes what an idle model does not have
+		if err != nil {
+			return err
+		}
+		m.note("first request to each model", kind.unit+"/s", first.Rate(), 0)
+		if err := errors.Join(m.options.alternate(ctx, one, all), m.memory(ctx, "a model after "+kind.unit, 0)); err != nil {
+			return err
+		}
+		m.report.Rows, m.report.Ratios = append(m.report.Rows, one.row(kind.unit), all.row(kind.unit)), append(m.report.Ratios, ratio(all, one, manyShare))
 	}
-	load := &generator.Load{Addr: e.Addr, Requests: requests, Conns: scoreConns, Units: generator.OneUnit}
-	return &variant{name: name, pids: []int{e.Pid()}, engine: e, load: load}, nil
+	pause, err := m.engine.Metric(ctx, `go_gc_duration_seconds{quantile="1"}`)
+	m.note("longest pause of the garbage collector", "ms", 1000*pause, 0)
+	return err
+}
+
+// variant sends requests to so many models in turn. The name of their kind is their route.
+func (m *many) variant(kind traffic, models int) (*variant, error) {
+	kind.conns, kind.each = scoreConns, 1
+	kind.requests = func(s *site) ([][]byte, error) {
+		requests, err := posts(s.model("KEY", kind.name), s.Key, max(m.count, scoreRequests), func(customer string, row map[string]any) any {
+			if kind.dial != nil {
+				return decision(customer, row)
+			}
+			return api.ScoreRequest{Attributes: row}
+		})
+		for i := range requests {
+			requests[i] = bytes.Replace(requests[i], []byte("KEY"), fmt.Appendf(nil, "bandit-%d", i%models), 1)
+		}
+		return requests, err
+	}
+	return kind.variant(&site{Engine: m.engine, pids: m.pids()}, fmt.Sprintf("%s, %d of the models", kind.unit, models))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/praetor-engine/praetor/api"
@@ -150,11 +149,8 @@ func (t *trio) stall(ctx context.Context, n *nodes.Node) (during, before, took t
 	began := time.Now()
 	go func() {
 		defer close(taken)
-		a, err := n.Do(ctx, nodes.Request{Method: http.MethodPost, Path: "/api/v1/cluster/snapshot", Body: struct{}{}})
-		if err == nil && !a.OK() {
-			err = fmt.Errorf("bench: snapshot: %s", &a)
-		}
-		took, failed = time.Since(began), err
+		failed = n.Snapshot(ctx)
+		took = time.Since(began)
 	}()
 	during, err = until(taken)
 	<-taken

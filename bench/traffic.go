@@ -1,11 +1,9 @@
 package bench
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 
 	"github.com/praetor-engine/praetor/api"
@@ -191,41 +189,4 @@ func serveBodies(path, key string) ([][]byte, error) {
 	return out, nil
 }
 
-// lateBy is how many decisions a connection makes before the first one's outcome.
-const lateBy = 100
-
-// late is a connection that reports, after each decision, the outcome of one that it
-// made before.
-type late struct {
-	*generator.Conn
-	key     string
-	waiting []string // decisions
-}
-
-func dialLate(s *site) func(addr string) (generator.Client, error) {
-	return func(addr string) (generator.Client, error) {
-		c, err := generator.Dial(addr)
-		return &late{Conn: c, key: s.Key}, err
-	}
-}
-
-// Do sends a decision, and an outcome once enough decisions wait for theirs.
-func (l *late) Do(request []byte) (status int, body []byte, err error) {
-	status, body, err = l.Conn.Do(request)
-	if err != nil || status != 200 {
-		return status, body, err
-	}
-	_, rest, found := bytes.Cut(body, []byte(`"decisionId":"`))
-	id, _, ended := bytes.Cut(rest, []byte(`"`))
-	if !found || !ended {
-		return 0, nil, fmt.Errorf("bench: got a ranking without decisionId: %.300s", body)
-	}
-	l.waiting = append(l.waiting, string(id))
-	if len(l.waiting) <= lateBy {
-		return status, body, nil
-	}
-	outcome := [...]string{"dismiss", "accept"}[id[len(id)-1]&1]
-	id = []byte(l.waiting[0])
-	l.waiting = slices.Delete(l.waiting, 0, 1)
-	return l.Conn.Do(generator.PrepareRequest("/api/v1/respond", l.key, fmt.Appendf(nil, `{"decisionId":"%s","outcome":"%s"}`, id, outcome)))
-}
+func dialLate(s *site) func(addr string) (generator.Client, error) { return generator.DialLate(s.Key) }

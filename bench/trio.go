@@ -21,7 +21,7 @@ type trio struct {
 	*nodes.Cluster
 	key    string
 	models []string // ids
-	admins []string // addresses of the nodes' profilers, unless nothing is to be profiled
+	admins []string // addresses of the nodes' profilers
 }
 
 // tenant is the tenant of a trio.
@@ -37,9 +37,6 @@ func (o *Options) startTrioOf(ctx context.Context, command []string, dir string,
 	places := make([]nodes.Place, size)
 	var admins []string
 	for i := range places {
-		if o.Profile == "" {
-			break
-		}
 		addr, err := nodes.FixedAddr("127.0.0.1")
 		if err != nil {
 			return nil, err

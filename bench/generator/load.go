@@ -17,13 +17,15 @@ import (
 // are kept alive, each with one request under way at a time.
 type Load struct {
 	Addr     string
-	Requests [][]byte // sent in turn, each connection starting elsewhere
+	Requests [][]byte // sent in turn; a run goes on where the last one ended
 	Conns    int
 	// Units says how many units of work an answer acknowledges. An error ends
 	// the run: a benchmark with failed requests measures something else.
 	Units func(status int, body []byte) (int, error)
 	// Dial opens a connection; nil: HTTP.
 	Dial func(addr string) (Client, error)
+
+	sent atomic.Int64
 }
 
 // Client is one connection, for one goroutine. The body of an answer is valid until
@@ -70,12 +72,25 @@ func (l *Load) Closed(ctx context.Context, d time.Duration) (Run, error) {
 	})
 }
 
+// Once sends every request once, in a closed loop that may last d.
+func (l *Load) Once(ctx context.Context, d time.Duration) (Run, error) {
+	var tickets atomic.Int64
+	return l.run(ctx, d, func(time.Time) func() (time.Time, bool) {
+		return func() (time.Time, bool) { return time.Now(), tickets.Add(1) <= int64(len(l.Requests)) }
+	})
+}
+
 // Open runs the load in an open loop: requests are due at a fixed rate, whether
 // or not the server keeps up, and a latency counts from the moment its request
 // was due. A stall therefore shows in every request it held up, not only in the
 // ones under way (no coordinated omission).
 func (l *Load) Open(ctx context.Context, rate float64, d time.Duration) (Run, error) {
 	interval := time.Duration(float64(time.Second) / rate)
+	stop, err := sharpenTimers()
+	if err != nil {
+		return Run{}, err
+	}
+	defer stop()
 	var tickets atomic.Int64
 	return l.run(ctx, d, func(start time.Time) func() (time.Time, bool) {
 		return func() (time.Time, bool) {
@@ -116,7 +131,7 @@ func (l *Load) run(ctx context.Context, d time.Duration, schedule func(start tim
 			return Run{}, fmt.Errorf("bench: %w", err)
 		}
 		wg.Go(func() {
-			if err := l.drive(ctx, c, i*len(l.Requests)/len(conns), next, &runs[i]); err != nil {
+			if err := l.drive(ctx, c, next, &runs[i]); err != nil {
 				cancel(err)
 			}
 		})
@@ -147,13 +162,13 @@ func (l *Load) dial() (conns []Client, err error) {
 }
 
 // drive is one connection's part of a run.
-func (l *Load) drive(ctx context.Context, c Client, place int, next func() (time.Time, bool), r *Run) error {
+func (l *Load) drive(ctx context.Context, c Client, next func() (time.Time, bool), r *Run) error {
 	for ctx.Err() == nil {
 		from, ok := next()
 		if !ok {
 			return nil
 		}
-		status, body, err := c.Do(l.Requests[place%len(l.Requests)])
+		status, body, err := c.Do(l.Requests[(l.sent.Add(1)-1)%int64(len(l.Requests))])
 		if err != nil {
 			return err
 		}
@@ -166,7 +181,6 @@ func (l *Load) drive(ctx context.Context, c Client, place int, next func() (time
 		}
 		r.Requests++
 		r.Units += int64(units)
-		place++
 	}
 	return nil
 }

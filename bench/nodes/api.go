@@ -183,3 +183,12 @@ func (n *Node) CreateTenant(ctx context.Context, id string) (key string, err err
 	err = a.Decode(&k)
 	return k.Key, err
 }
+
+// Snapshot has the node take a snapshot, and waits for it.
+func (n *Node) Snapshot(ctx context.Context) error {
+	a, err := n.Do(ctx, Request{Method: http.MethodPost, Path: "/api/v1/cluster/snapshot", Body: struct{}{}})
+	if err == nil && !a.OK() {
+		err = fmt.Errorf("nodes: snapshot: %s", &a)
+	}
+	return err
+}

@@ -49,7 +49,7 @@ func TestMeasurements(t *testing.T) {
 	}{
 		{[]string{"load", "--only=score,rank-20,decide-learn,batch,outcomes", "--open=200ms"}, 6, 5},
 		{[]string{"load", "--nodes=3", "--only=serve", "--open=0s"}, 2, 1},
-		{[]string{"models", "--models=20"}, 2, 1},
+		{[]string{"models", "--models=20"}, 4, 2},
 		{[]string{"load", "--only=outcome", "--versus=--no-group-commit"}, 2, 1},
 	} {
 		t.Run(c.args[0], func(t *testing.T) {

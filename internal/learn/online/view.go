@@ -58,10 +58,7 @@ func (l *learner) Publish() learn.View {
 func (v *view) Score(req *learn.Request, res *learn.Result) {
 	res.Clear()
 	z, at, offers := v.bias.load(), 0, uint8(0)
-	var offer encode.Level
-	if v.crosses != nil && v.crossed.Offer {
-		offer = offerIn(req.Row)
-	}
+	offer := v.offerOf(req.Row)
 	var values decision.Row
 	for row := req.Row; len(row) > 0; {
 		values, row = encode.Cut(row)
@@ -142,31 +139,48 @@ func (v *view) explain(res *learn.Result) {
 	encode.SortExplanations(res.Explanations)
 }
 
+// offerOf returns the level of the row's offer where other fields are crossed with it, else 0.
+func (v *view) offerOf(row decision.Row) encode.Level {
+	if v.crosses == nil || !v.crossed.Offer {
+		return 0
+	}
+	return offerIn(row)
+}
+
+// cross returns what a value adds together with the offer.
+func (v *view) cross(offer, value encode.Level) float64 {
+	if offer == 0 || value == 0 {
+		return 0
+	}
+	return v.crosses.of(encode.Bucket(offer, value))
+}
+
 // contribution returns w·x of a field's values; known says that one has a weight.
 func (v *view) contribution(f *field, values decision.Row, offer encode.Level) (sum float64, known bool) {
 	for i := range values {
-		ft, x := f.find(&values[i])
-		if ft == nil {
-			continue
-		}
-		weight := 0.0
-		if ft.scaled != nil {
-			p := ft.cell.load()
-			var ok bool
-			if x, ok = p.standardised(x); !ok {
-				continue
-			}
-			weight = p.weight
-		} else {
-			weight = ft.load()
-		}
-		known = true
-		sum += encode.Finite(weight * x)
-		if offer != 0 && f.crossed && f.learns {
-			if level := f.levelOf(&values[i], ft, x); level != 0 {
-				sum += v.crosses.of(encode.Bucket(offer, level))
-			}
+		if term, level, ok := f.term(&values[i], offer != 0); ok {
+			sum, known = sum+term+v.cross(offer, level), true
 		}
 	}
 	return encode.Finite(sum), known
+}
+
+// term returns w·x of one value as published, and its level if it is to be crossed.
+func (f *field) term(v *decision.Field, cross bool) (term float64, level encode.Level, known bool) {
+	ft, x := f.find(v)
+	if ft == nil {
+		return 0, 0, false
+	}
+	weight := ft.load()
+	if ft.scaled != nil {
+		p := ft.cell.load()
+		if x, known = p.standardised(x); !known {
+			return 0, 0, false
+		}
+		weight = p.weight
+	}
+	if cross && f.crossed && f.learns {
+		level = f.levelOf(v, ft, x)
+	}
+	return encode.Finite(weight * x), level, true
 }

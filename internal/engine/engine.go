@@ -123,7 +123,7 @@ func assemble(config *Config, l *localState, on *core.Core, worker *mlclient.Cli
 	e.Monitoring = monitoring.New(on, e.Registry, e.Training, l.recorder)
 	e.Notifications = notifications.New(on, l.feed, outbound)
 	e.Experiments = experiments.New(on, e.scoring)
-	e.Outcomes = outcomes.New(on, e.Registry, e.Experiments, l.pending, l.decisions)
+	e.Outcomes = outcomes.New(on, e.Registry, e.Experiments, l.pending, l.progress, l.decisions)
 	e.Warehouses = warehouses.New(on, config.Warehouse, dialer)
 	e.Optimizations = optimizations.New(on, e.Jobs, e.Warehouses)
 	e.Cells = cells.New(on, l.pending, config.Cluster.DataDir)

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/actors"
 	"github.com/praetor-engine/praetor/cluster"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/engine/cells"
 	"github.com/praetor-engine/praetor/internal/engine/core"
@@ -35,6 +37,7 @@ type localState struct {
 	decisions   *decisionlog.Log
 	pending     *pending.Store
 	pendingFile string // has them while the node is stopped
+	progress    *pending.Progress
 	faults      faultCounter
 }
 
@@ -61,8 +64,11 @@ func openLocal(config *Config, log zerolog.Logger) (*localState, error) {
 	remember := config.Pending
 	remember.Node = config.Cluster.NodeID
 	l.pending = pending.New(remember)
-	if err := l.pending.Load(l.pendingFile); err != nil {
+	if err = l.pending.Load(l.pendingFile); err != nil {
 		log.Warn().Err(err).Msg("decisions from before the restart are lost; their outcomes are recorded, and models that learn from silence do not learn them")
+	}
+	if l.progress, err = pending.OpenProgress(l.pendingFile+".progress", decision.TimeOf(time.Now()), err == nil); err != nil {
+		log.Warn().Err(err).Msg("cannot note that the node runs; after a crash, trainings may not know which decisions it lost")
 	}
 	if config.MonitorScores > 0 {
 		l.recorder = monitor.NewRecorder(config.MonitorScores, config.MonitorWindow.Milliseconds())
@@ -101,5 +107,9 @@ func (l *localState) answer(_ context.Context, question []byte) ([]byte, error) 
 
 func (l *localState) close() error {
 	l.decisions.Close()
-	return errors.Join(l.pending.Save(l.pendingFile), l.machine.Close())
+	err := l.pending.Save(l.pendingFile)
+	if err == nil {
+		err = l.progress.Saved()
+	}
+	return errors.Join(err, l.machine.Close())
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/optimization"
 	"github.com/praetor-engine/praetor/internal/part"
 	"github.com/praetor-engine/praetor/internal/part/lake"
+	"github.com/praetor-engine/praetor/internal/part/loss"
 	"github.com/praetor-engine/praetor/internal/part/webhook"
 )
 
@@ -37,6 +38,7 @@ func NewParts() []part.Part {
 	return []part.Part{
 		webhook.NewSet(),
 		lake.New(),
+		loss.New(),
 	}
 }
 

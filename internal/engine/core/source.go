@@ -8,6 +8,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/learn/types"
 	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/part/loss"
 )
 
 // Source gives a training the tenant's history between two log indexes, as the
@@ -31,9 +32,10 @@ type Source struct {
 func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	var ex learn.Example
 	var scratch decision.Row
+	lost := s.lost()
 	scan := func(f func(*decision.Outcome) error) error {
 		admitted := func(o *decision.Outcome) error {
-			if !s.Spec.Admits(s.ModelID, o) {
+			if !s.Spec.Admits(s.ModelID, o) || lost(o) {
 				return nil
 			}
 			return f(o)
@@ -61,6 +63,22 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 		return err
 	}
 	return mix.Flush()
+}
+
+// lost returns whether an outcome's decision was open when its node crashed. Of such decisions the
+// history has the answers and not the silence.
+func (s *Source) lost() func(*decision.Outcome) bool {
+	losses, models := machine.Part[*loss.List](&s.Machine.Directory).Of(s.TenantID), s.Machine.Directory.Models()
+	return func(o *decision.Outcome) bool {
+		if len(losses) == 0 || !s.Spec.Reward.Silence || !o.Joined {
+			return false
+		}
+		window := s.Spec.Reward.Window
+		if decided := models.Get(o.ModelID); decided != nil {
+			window = decided.Actor.Published().Spec.Reward.Window
+		}
+		return loss.Has(losses, o, window)
+	}
 }
 
 // until is the time of the last decisions that a training takes, 0 for all.

@@ -21,10 +21,11 @@ type Outcomes struct {
 	registry    *registry.Registry
 	experiments *experiments.Experiments
 	pending     *pending.Store // the decisions of this node that wait for their outcomes
+	progress    *pending.Progress
 	decisions   *decisionlog.Log
 }
 
 // New returns what records outcomes on a node.
-func New(on *core.Core, models *registry.Registry, tests *experiments.Experiments, remembered *pending.Store, decisions *decisionlog.Log) *Outcomes {
-	return &Outcomes{Core: on, registry: models, experiments: tests, pending: remembered, decisions: decisions}
+func New(on *core.Core, models *registry.Registry, tests *experiments.Experiments, remembered *pending.Store, progress *pending.Progress, decisions *decisionlog.Log) *Outcomes {
+	return &Outcomes{Core: on, registry: models, experiments: tests, pending: remembered, progress: progress, decisions: decisions}
 }

@@ -5,9 +5,11 @@ import (
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/part/loss"
 	"github.com/praetor-engine/praetor/internal/pending"
 )
 
@@ -23,9 +25,13 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 		return
 	}
 	asks := s.Machine.Directory.SilentFamilies()
+	s.progress.Report(func(through, started decision.Time) bool { return !asks.Any() || s.reportLoss(ctx, through, started) })
 	for ctx.Err() == nil {
 		due, ok := s.pending.Due(now, asks.Has)
 		if !ok {
+			if err := s.progress.Advance(now); err != nil {
+				s.Log.Debug().Err(err).Msg("cannot note how far silence is recorded")
+			}
 			return
 		}
 		if err := s.ProposeSilence(ctx, &due); err != nil {
@@ -34,6 +40,24 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 		}
 		s.pending.Done(due)
 	}
+}
+
+// reportLoss replicates that this node lost decisions, and reports whether it did. It waits for the
+// cluster's level: the command would end the time in which an upgrade can be rolled back.
+func (s *Outcomes) reportLoss(ctx context.Context, through, started decision.Time) bool {
+	s.Machine.RLock()
+	level := s.Machine.Catalogue.Settings().Level
+	s.Machine.RUnlock()
+	if level < loss.Level {
+		return false
+	}
+	lost := loss.Loss{Node: decision.NodeNumber(s.NodeID), Through: through, Started: started}
+	if _, _, err := core.Do[machine.Nothing](ctx, s.Core, &command.Header{Kind: loss.KindReport}, lost); err != nil {
+		s.Log.Debug().Err(err).Msg("the loss of decisions waits to be recorded")
+		return false
+	}
+	s.Log.Warn().Stringer("at", through).Msg("this node lost its pending decisions; trainings of models that learn from silence leave them out")
+	return true
 }
 
 // ProposeSilence records the silent decisions, those of each tenant by one command.

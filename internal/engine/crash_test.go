@@ -1,0 +1,70 @@
+package engine
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/scoring"
+)
+
+// everyTenthAccepts makes decisions at a time. Nobody says no.
+func (n *node) everyTenthAccepts(model string, decisions int, at decision.Time) {
+	n.t.Helper()
+	var accepted []machine.OutcomeInput
+	for i := range decisions {
+		a := n.answer(scoring.Request{ModelID: model, CustomerID: fmt.Sprint("c", i), At: at, Row: number("age", 38), Offers: []scoring.Offer{travel}})
+		if i%10 == 0 {
+			accepted = append(accepted, machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: strings.Clone(a.DecisionID), Type: "accept", At: int64(at)}})
+		}
+	}
+	n.record(accepted...)
+}
+
+// killed is a restart without what a node writes of its decisions when it stops.
+func (n *node) killed(t testing.TB) *node {
+	t.Helper()
+	progress := filepath.Join(n.dir, "pending.progress")
+	running, _ := os.ReadFile(progress)
+	n.stop()
+	if err := os.RemoveAll(filepath.Join(n.dir, "pending")); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(progress, running, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return start(t, n.dir, n.options...)
+}
+
+// A crash loses the silence of the open decisions, so a training leaves out their acceptances
+// too. A planned restart loses nothing.
+func TestTrainingAfterACrash(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		again func(*node, testing.TB) *node
+		rows  int
+	}{{"crash", (*node).killed, 1000}, {"restart", (*node).restart, 2600}} {
+		n := fresh(t, quick)
+		m := n.model("m", decision.ContextualBandit)
+		n.everyTenthAccepts(m.ID, 1600, now())
+		n = c.again(n, t)
+		n.everyTenthAccepts(m.ID, 1000, now()+2000)
+		later := now() + 2*learn.DefaultRewardWindow
+		n.Outcomes.RecordSilence(n.ctx, later)
+		n.snapshot()
+		n = n.restart(t)
+		n.Training.Clock = func() time.Time { return time.UnixMilli(int64(later)) }
+		rows, got := n.train(m.ID).SampleCount, n.expects(m.ID)
+		t.Logf("%s: %d rows, the model expects %.3f", c.name, rows, got)
+		if rows != c.rows || math.Abs(got-0.1) > 0.05 {
+			t.Errorf("%s: a training of %d rows expects %.3f, want %d and 0.1", c.name, rows, got, c.rows)
+		}
+	}
+}

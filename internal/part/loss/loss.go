@@ -1,0 +1,132 @@
+// Package loss has the times at which nodes lost their pending decisions. The history has the
+// answers to such decisions and not their silence, so a training must leave them out.
+package loss
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/part"
+)
+
+// KindReport is the kind of the command that a Loss is.
+const KindReport command.Kind = 83
+
+// Level is that of the builds that know losses.
+const Level = 7
+
+// maxLosses bounds the list; the oldest make room.
+const maxLosses = 1000
+
+// Loss says that a node started without the decisions that it had.
+type Loss struct {
+	Node uint32 `json:"node"` // its decision.NodeNumber
+	// Through: the node had recorded the silence of all reward windows that ended until then.
+	Through decision.Time `json:"through"`
+	Started decision.Time `json:"started" since:"7"`
+	// TenantID names the tenant that brought the loss from another cluster; empty: it is of all.
+	TenantID string `json:"tenantId,omitempty"`
+}
+
+// Has reports whether the decision of an outcome was open during one of the losses. window is the
+// decision's reward window.
+func Has(all []Loss, o *decision.Outcome, window decision.Time) bool {
+	if id, ok := decision.ParseDecisionID(o.DecisionID); ok {
+		second := decision.Time(id.Seconds) * 1000
+		return slices.ContainsFunc(all, func(l Loss) bool {
+			return l.Node == id.Node && second+1000+window > l.Through && second <= l.Started
+		})
+	}
+	// An id that the client chose has neither node nor time. So the decisions of all nodes are
+	// left out, and an answer is taken to have come at once.
+	at := decision.Time(o.At)
+	if o.Type == decision.NoResponse {
+		at -= window
+	}
+	const lag = 2000 // Through moves on every second
+	return slices.ContainsFunc(all, func(l Loss) bool { return at+window > l.Through && at <= min(l.Through+lag, l.Started) })
+}
+
+// List has the losses of a cluster.
+type List struct {
+	all       []Loss // immutable, replaced whole
+	published atomic.Pointer[[]Loss]
+}
+
+// New returns an empty list.
+func New() *List { return &List{} }
+
+// Of returns the losses that concern a tenant, for any goroutine.
+func (s *List) Of(tenantID string) []Loss {
+	if all := s.published.Load(); all != nil {
+		return of(*all, tenantID)
+	}
+	return nil
+}
+
+func of(all []Loss, tenantID string) []Loss {
+	return slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return l.TenantID != "" && l.TenantID != tenantID })
+}
+
+func (s *List) add(l Loss) {
+	if !slices.Contains(s.all, l) {
+		s.all = append(slices.Clone(s.all[max(len(s.all)+1-maxLosses, 0):]), l)
+	}
+}
+
+// Name implements part.Part.
+func (s *List) Name() string { return "losses" }
+
+// Commands implements part.Part.
+func (s *List) Commands() []part.Command {
+	report := func(_ *part.Entry, l Loss) (part.Nothing, error) {
+		s.add(l)
+		return part.Nothing{}, nil
+	}
+	return []part.Command{part.On(KindReport, report, part.Silent("says what happened to a node"))}
+}
+
+// Capture implements part.Part.
+func (s *List) Capture() func() ([]byte, error) {
+	all := s.all
+	return func() ([]byte, error) {
+		if len(all) == 0 {
+			return nil, nil
+		}
+		return json.Marshal(all)
+	}
+}
+
+// Restore implements part.Part.
+func (s *List) Restore(form string) error {
+	if form == "" {
+		return nil
+	}
+	if err := json.Unmarshal([]byte(form), &s.all); err != nil {
+		return fmt.Errorf("loss: %w", err)
+	}
+	return nil
+}
+
+// Adopt implements part.Part.
+func (s *List) Adopt(from part.Part, tenantID string) {
+	for _, l := range of(from.(*List).all, tenantID) {
+		l.TenantID = tenantID
+		s.add(l)
+	}
+}
+
+// DropTenant implements part.Part.
+func (s *List) DropTenant(id string) {
+	s.all = slices.DeleteFunc(slices.Clone(s.all), func(l Loss) bool { return l.TenantID == id })
+}
+
+// Publish implements part.Part.
+func (s *List) Publish() {
+	all := s.all
+	s.published.Store(&all)
+}

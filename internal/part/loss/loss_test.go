@@ -1,0 +1,35 @@
+package loss
+
+import (
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+)
+
+// A loss has the decisions that were open at its node, also after their tenant has moved.
+func TestWhatALossHas(t *testing.T) {
+	const window = 60_000
+	from, to := New(), New()
+	from.add(Loss{Node: 1, Through: 100_000, Started: 120_000})
+	to.Adopt(from, "t")
+	to.Publish()
+	id := func(node, second uint32) string {
+		return string(decision.DecisionID{Node: node, Seconds: second}.Append(nil))
+	}
+	for _, c := range []struct {
+		id, kind string
+		at       int64
+		want     bool
+	}{
+		{id(1, 39), "accept", 90_000, false}, {id(1, 40), "accept", 90_000, true}, {id(2, 40), "accept", 90_000, false},
+		{id(1, 120), decision.NoResponse, 180_000, true}, {id(1, 121), "accept", 121_000, false},
+		{"own", "accept", 90_000, true}, {"own", decision.NoResponse, 150_000, true}, {"own", decision.NoResponse, 90_000, false},
+	} {
+		if got := Has(to.Of("t"), &decision.Outcome{DecisionID: c.id, Type: c.kind, At: c.at}, window); got != c.want {
+			t.Errorf("got %v for %+v", got, c)
+		}
+	}
+	if got := to.Of("other"); len(got) > 0 {
+		t.Errorf("another tenant has %v, want no loss", got)
+	}
+}

@@ -1,0 +1,74 @@
+package pending
+
+import (
+	"encoding/binary"
+	"errors"
+	"os"
+	"sync"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+)
+
+// Progress is a small file from which a node learns, when it starts, whether it lost decisions, and
+// which. It is safe for use from any goroutine. The file:
+//
+//	through   8 bytes   little endian; the silence of all windows that ended until then is recorded
+//	saved     1 byte    1: the node stopped and saved its decisions
+//
+// It is not synced while the node runs: an older time only makes a loss seem larger.
+type Progress struct {
+	mu               sync.Mutex
+	path             string
+	through, started decision.Time
+	lost             bool
+}
+
+const progressSize = 9
+
+// OpenProgress reads the file and marks the node as running. loaded is false when decisions were
+// saved and could not be read. The Progress can be used after an error too.
+func OpenProgress(path string, now decision.Time, loaded bool) (*Progress, error) {
+	p := &Progress{path: path, through: now, started: now}
+	if b, err := os.ReadFile(path); err == nil && len(b) == progressSize {
+		p.through, p.lost = decision.Time(binary.LittleEndian.Uint64(b)), b[8] != 1 || !loaded
+	}
+	return p, p.write(0, os.O_SYNC)
+}
+
+// Report calls f if decisions were lost, until it succeeds once: those that were made before
+// started, and whose windows ended after through.
+func (p *Progress) Report(f func(through, started decision.Time) (done bool)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.lost = p.lost && !f(p.through, p.started)
+}
+
+// Advance notes that silence is recorded up to a time. The file keeps a loss until it is reported.
+func (p *Progress) Advance(through decision.Time) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.lost {
+		return nil
+	}
+	p.through = through
+	return p.write(0, 0)
+}
+
+// Saved notes that the node stops and has saved its decisions.
+func (p *Progress) Saved() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.lost {
+		return nil
+	}
+	return p.write(1, os.O_SYNC)
+}
+
+func (p *Progress) write(saved byte, flag int) error {
+	f, err := os.OpenFile(p.path, os.O_WRONLY|os.O_CREATE|flag, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(append(binary.LittleEndian.AppendUint64(nil, uint64(p.through)), saved))
+	return errors.Join(err, f.Close())
+}

@@ -34,7 +34,7 @@ func (m *Machine) join(t *tenantRuntime, o *decision.Outcome) {
 	if m.local.Recorder == nil {
 		return
 	}
-	m.local.Recorder.Join(t.ID, o, func(model string) (positive, ok bool) {
+	m.local.Recorder.Join(t.ID, o, m.silenceWindow(t, o), func(model string) (positive, ok bool) {
 		mr := t.models[model]
 		if mr == nil {
 			return false, false

@@ -56,7 +56,7 @@ func TestJoinedFiguresAgainstRows(t *testing.T) {
 			o := decision.Outcome{CustomerID: fmt.Sprint(i), OfferID: "o", At: int64(noon) + 1000}
 			track.Serve(track.Subject("", o.CustomerID), noon, "o", score, 0)
 			positive := rng.Float64() < score
-			if !r.Join("t", &o, func(string) (bool, bool) { return positive, true }) {
+			if !r.Join("t", &o, 0, func(string) (bool, bool) { return positive, true }) {
 				t.Fatalf("outcome %d was not joined", i)
 			}
 			rows = append(rows, learn.Scored{Score: score, Positive: positive})
@@ -167,11 +167,11 @@ func TestJoin(t *testing.T) {
 				track := r.Track("t", s.model)
 				track.Serve(track.Subject(s.decision, s.customer), decision.Time(s.at), s.offer, 0.25, 0)
 			}
-			if other := c.o; r.Join("other", &other, yes) {
+			if other := c.o; r.Join("other", &other, 0, yes) {
 				t.Error("another tenant's outcome was joined")
 			}
 			got := ""
-			if r.Join("t", &c.o, yes) {
+			if r.Join("t", &c.o, 0, yes) {
 				for key := range r.pending {
 					got = key.track.Model
 				}
@@ -204,7 +204,7 @@ func TestSampling(t *testing.T) {
 		found := 0
 		for k := range offers {
 			o := decision.Outcome{CustomerID: fmt.Sprint(i), OfferID: fmt.Sprint(k), At: int64(noon)}
-			if r.Join("t", &o, yes) {
+			if r.Join("t", &o, 0, yes) {
 				found++
 			}
 		}
@@ -281,9 +281,9 @@ func TestForget(t *testing.T) {
 	track := r.Track("t", "m")
 	o := decision.Outcome{CustomerID: "c", OfferID: "o", At: int64(noon)}
 	track.Serve(track.Subject("", "c"), noon, "o", 0.5, 0)
-	r.Join("t", &o, yes)
+	r.Join("t", &o, 0, yes)
 	r.Forget("m")
-	if r.Join("t", &o, yes) {
+	if r.Join("t", &o, 0, yes) {
 		t.Error("an outcome was joined to a model that is gone")
 	}
 	if d := r.Take(noon); len(d) != 0 {
@@ -467,7 +467,7 @@ func BenchmarkJoin(b *testing.B) {
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
 				o := decision.Outcome{CustomerID: ids[i%customers], OfferID: offer, At: int64(noon)}
-				r.Join("t", &o, yes)
+				r.Join("t", &o, 0, yes)
 			}
 		})
 	}

@@ -29,6 +29,7 @@ type Recorder struct {
 	slots   []*Track          // nil: free
 	next    int               // where to look for a free one
 	pending map[pendingKey]*pendingDay
+	open    map[openKey]*pendingDay
 	joined  uint64
 }
 
@@ -36,6 +37,16 @@ type pendingKey struct {
 	track *Track
 	date  Date
 }
+
+// openKey has the joins that count from a time on, when their decisions' reward windows are over.
+type openKey struct {
+	pendingKey
+	until decision.Time
+}
+
+// openSteps is in how many parts a window is divided: what ends in one part counts together, one
+// part later, when its silence has been recorded too.
+const openSteps = 16
 
 // pendingDay is what was learned since the last Take.
 type pendingDay struct {
@@ -49,6 +60,7 @@ type pendingDay struct {
 func NewRecorder(scores int, window int64) *Recorder {
 	return &Recorder{
 		table: newTable(scores, min(window, MaxWindow)), tracks: map[string]*Track{}, pending: map[pendingKey]*pendingDay{},
+		open: map[openKey]*pendingDay{},
 	}
 }
 
@@ -60,6 +72,7 @@ type Track struct {
 	slot     uint32
 	hash     uint64                         // of the tenant
 	scores   atomic.Pointer[[]*scoreCounts] // one, or manyCopies; nil: never served
+	first    atomic.Int64                   // when this process first served the model
 	arms     armCounts
 }
 
@@ -117,6 +130,7 @@ func (r *Recorder) Forget(model string) {
 	}
 	delete(r.tracks, model)
 	r.slots[t.slot] = nil
+	maps.DeleteFunc(r.open, func(key openKey, _ *pendingDay) bool { return key.track == t })
 	for key := range r.pending {
 		if key.track == t {
 			delete(r.pending, key)
@@ -162,6 +176,7 @@ func (t *Track) Serve(s Subject, at decision.Time, offerID string, score float64
 	}
 	all := t.scores.Load()
 	if all == nil {
+		t.first.CompareAndSwap(0, int64(at))
 		t.scores.CompareAndSwap(nil, &[]*scoreCounts{new(scoreCounts)})
 		all = t.scores.Load()
 	}
@@ -193,7 +208,10 @@ type Label func(model string) (positive, ok bool)
 
 // Join joins an outcome to the score that it followed, if this node served it,
 // and reports whether it did.
-func (r *Recorder) Join(tenant string, o *decision.Outcome, label Label) bool {
+//
+// window is the decision's reward window where its silence is recorded, else 0. Such a join counts
+// when the window is over, so that a restart loses answers and silence equally.
+func (r *Recorder) Join(tenant string, o *decision.Outcome, window decision.Time, label Label) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	slot := -1
@@ -217,8 +235,46 @@ func (r *Recorder) Join(tenant string, o *decision.Outcome, label Label) bool {
 	if !ok {
 		return false
 	}
-	r.note(t, o, scoreOf(word), positive)
+	key := pendingKey{t, DateOf(decision.Time(o.At))}
+	if window == 0 || !o.Joined {
+		r.note(dayOf(r.pending, key), o, scoreOf(word), positive)
+		return true
+	}
+	decided, known := o.DecidedAt()
+	if !known {
+		age, _ := r.table.age(word, o.At)
+		decided = decision.Time(o.At) - decision.Time(age)*1000
+	} else if int64(decided)/1000 < t.first.Load()/1000 {
+		return false // from before the restart: the score is of a later visit
+	}
+	step := max(window/openSteps, 1000)
+	r.note(dayOf(r.open, openKey{key, ((decided+window)/step + 2) * step}), o, scoreOf(word), positive)
 	return true
+}
+
+func dayOf[K comparable](days map[K]*pendingDay, key K) *pendingDay {
+	d := days[key]
+	if d == nil {
+		d = &pendingDay{}
+		days[key] = d
+	}
+	return d
+}
+
+// mature counts the joins that waited until now.
+func (r *Recorder) mature(now decision.Time) {
+	for key, o := range r.open {
+		if key.until > now {
+			continue
+		}
+		d := dayOf(r.pending, key.pendingKey)
+		for bin := range Bins {
+			d.positives[bin] += o.positives[bin]
+			d.negatives[bin] += o.negatives[bin]
+		}
+		d.logLoss += o.logLoss
+		delete(r.open, key)
+	}
 }
 
 // search finds the served score that an outcome belongs to.
@@ -242,13 +298,7 @@ func (r *Recorder) search(tenant uint64, o *decision.Outcome, slot int) (word ui
 // leastLoss clips scores at half a step.
 const leastLoss = 0x1p-25
 
-func (r *Recorder) note(t *Track, o *decision.Outcome, score float64, positive bool) {
-	key := pendingKey{t, DateOf(decision.Time(o.At))}
-	d := r.pending[key]
-	if d == nil {
-		d = &pendingDay{}
-		r.pending[key] = d
-	}
+func (r *Recorder) note(d *pendingDay, o *decision.Outcome, score float64, positive bool) {
 	p := min(max(score, leastLoss), 1-leastLoss)
 	if positive {
 		d.positives[BinOf(score)]++
@@ -274,6 +324,7 @@ func (r *Recorder) Take(now decision.Time) []Delta {
 	r.table.widen(now)
 	r.mu.Lock()
 	tracks := slices.Collect(maps.Values(r.tracks))
+	r.mature(now)
 	pending := r.pending
 	r.pending = map[pendingKey]*pendingDay{}
 	r.mu.Unlock()

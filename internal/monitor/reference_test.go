@@ -34,7 +34,7 @@ func TestFiguresEqualTheReference(t *testing.T) {
 				customer := fmt.Sprint(i)
 				track.Serve(track.Subject("", customer), noon, "o", score, 0)
 				o := decision.Outcome{CustomerID: customer, OfferID: "o", At: int64(noon)}
-				if !r.Join("t", &o, func(string) (bool, bool) { return c.Labels[i] == 1, true }) {
+				if !r.Join("t", &o, 0, func(string) (bool, bool) { return c.Labels[i] == 1, true }) {
 					t.Fatalf("outcome %d was not joined", i)
 				}
 			}

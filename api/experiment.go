@@ -111,6 +111,8 @@ type VariantResult struct {
 	// DesignEffect is by how much the rate's variance is above that of independent
 	// outcomes, since customers answered several times. All figures allow for it.
 	DesignEffect float64 `json:"designEffect"`
+	// Excess are outcomes that are not among the samples: their customers answered far more often than others.
+	Excess uint64 `json:"excess,omitempty"`
 }
 
 // ShadowResults compare the scores that an experiment's models gave to the same

@@ -23,6 +23,8 @@ type Count struct {
 	Samples, Positives uint64
 	// Open are the outcomes that wait for the end of their decisions' reward windows.
 	Open uint64
+	// Excess are the outcomes that do not count, of customers who answered far more often than others.
+	Excess uint64
 
 	designEffect float64 // of Tally; 0 is 1
 	// The dispersions of the numbers of samples and of positive ones, of Tally; 0 is 1.
@@ -138,7 +140,7 @@ func either(a, b Anytime) Anytime {
 // against compares the counts with those of the champion.
 func (c Count) against(base Count, level float64) VariantResult {
 	r := VariantResult{
-		Samples: c.Samples, Positives: c.Positives, Open: c.Open, Rate: rate(c), InsufficientData: c.Samples < MinSamples,
+		Samples: c.Samples, Positives: c.Positives, Open: c.Open, Excess: c.Excess, Rate: rate(c), InsufficientData: c.Samples < MinSamples,
 		Uplift: rate(c) - rate(base), DesignEffect: c.effect(), Anytime: c.anytime(base, level),
 	}
 	r.CILower, r.CIUpper = c.interval()

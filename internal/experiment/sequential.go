@@ -52,9 +52,9 @@ func (c Count) anytime(base Count, level float64) Anytime {
 	return a
 }
 
-// variance estimates the variance of the rate.
+// variance estimates the variance of the rate, from as many independent outcomes as these are worth.
 func (c Count) variance() float64 {
-	n := float64(c.Samples) + 2
-	r := (float64(c.Positives) + 1) / n
-	return r * (1 - r) / n * c.effect()
+	n := float64(c.Samples)/c.effect() + 2
+	r := (float64(c.Positives)/c.effect() + 1) / n
+	return r * (1 - r) / n
 }

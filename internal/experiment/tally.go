@@ -36,9 +36,9 @@ type openOutcomes struct {
 // groups are outcomes by group of customers.
 type groups struct {
 	samples, positives uint64
-	// Sums over the groups of n², n·x and x², of n outcomes and x positive ones.
-	nn, nx, xx uint64
-	by         *[tallyGroups]tallyGroup // nil before the first outcome
+	// Sums over the groups of n² and x², of n outcomes and x positive ones.
+	nn, xx uint64
+	by     *[tallyGroups]tallyGroup // nil before the first outcome
 }
 
 type tallyGroup struct{ n, x uint32 }
@@ -111,7 +111,6 @@ func (g *groups) add(i int, n, x uint32) {
 	g.samples += uint64(n)
 	g.positives += uint64(x)
 	g.nn += uint64(is.n)*uint64(is.n) - uint64(was.n)*uint64(was.n)
-	g.nx += uint64(is.n)*uint64(is.x) - uint64(was.n)*uint64(was.x)
 	g.xx += uint64(is.x)*uint64(is.x) - uint64(was.x)*uint64(was.x)
 }
 
@@ -143,8 +142,10 @@ func (t *Tally) Count(now int64) Count {
 			g.merge(&o.groups)
 		}
 	}
-	c.Samples, c.Positives = g.samples, g.positives
-	c.designEffect = designEffect(c, float64(g.nn), float64(g.nx), float64(g.xx))
+	all := g.samples
+	g = g.limited()
+	c.Samples, c.Positives, c.Excess = g.samples, g.positives, all-g.samples
+	c.designEffect = g.designEffect()
 	c.dispersion, c.positiveDispersion = dispersion(c.Samples, g.nn), dispersion(c.Positives, g.xx)
 	return c
 }
@@ -167,21 +168,67 @@ func aboveNoise(effect float64) float64 {
 	return effect
 }
 
+// A group counts with at most heavyFactor times the outcomes of a large one, which 5 % of the groups
+// exceed, and may always have heavyFloor.
+const (
+	heavyFactor = 4
+	heavyFloor  = 10
+)
+
+// limited returns the groups with those scaled down that have far more outcomes than the others, so
+// that one customer does not make the rate. Each keeps its own rate.
+func (g *groups) limited() (l groups) {
+	if g.samples == 0 {
+		return l
+	}
+	sizes := make([]uint32, 0, tallyGroups)
+	for _, o := range g.by {
+		if o.n > 0 {
+			sizes = append(sizes, o.n)
+		}
+	}
+	if uint64(slices.Max(sizes)) <= max(heavyFactor*uint64(slices.Min(sizes)), heavyFloor) {
+		return *g
+	}
+	slices.Sort(sizes)
+	most := max(heavyFactor*uint64(sizes[(len(sizes)-1)*95/100]), heavyFloor)
+	for i, o := range g.by {
+		if n := uint64(o.n); n > most {
+			o = tallyGroup{uint32(most), uint32((uint64(o.x)*most + n/2) / n)}
+		}
+		l.add(i, o.n, o.x)
+	}
+	return l
+}
+
 // designEffect returns by how much the variance of the rate is above that of
 // independent outcomes:
 //
-//	Σ_g (x_g − r·n_g)² / (N·r·(1 − r)),  r = X/N
+//	Σ_g (x_g − r·n_g)²/(1 − n_g/N) / (N·r·(1 − r)),  r = X/N
 //
 // the linearised variance of a ratio of sums over clusters (W. G. Cochran, Sampling
-// Techniques, 3rd edition, section 9A.2; L. Kish, Survey Sampling, section 8.2). It
-// is 1 where the difference to 1 is within the estimate's own error.
-func designEffect(c Count, nn, nx, xx float64) float64 {
-	r := rate(c)
-	variance := float64(c.Samples) * r * (1 - r)
-	if !(variance > 0) {
+// Techniques, 3rd edition, section 9A.2; L. Kish, Survey Sampling, section 8.2), corrected
+// for how far a large group draws r to itself (R. M. Bell, D. F. McCaffrey, Survey
+// Methodology 28, 2002). Few customers may agree by chance. So of the N²/Σn² equal groups
+// that they are worth, one is taken to have customers who always answer the same. The
+// effect is 1 where the difference to 1 is within the estimate's own error.
+func (g *groups) designEffect() float64 {
+	if g.samples == 0 {
 		return 1
 	}
-	return aboveNoise((xx - 2*r*nx + r*r*nn) / variance)
+	n := float64(g.samples)
+	r, largest := float64(g.positives)/n, dispersion(g.samples, g.nn)
+	if r == 0 || r == 1 {
+		return largest
+	}
+	effect := 0.0
+	for _, o := range g.by {
+		if d := float64(o.x) - r*float64(o.n); uint64(o.n) < g.samples {
+			effect += d * d / (1 - float64(o.n)/n) / (n * r * (1 - r))
+		}
+	}
+	effect += (largest - effect) * float64(g.nn) / (n * n)
+	return aboveNoise(min(effect, float64(g.nn)/n))
 }
 
 // Append appends the binary form of what counts: the number of groups with outcomes, then

@@ -113,12 +113,15 @@ func (w *workspace) count(t *Table, exposures []Exposure, rewards []Reward, now 
 		if now-e.At < t.rules.Window {
 			t.await(e, now)
 		}
-		t.give(e, t.rules.value(w.hits[i], w.amounts[i]))
+		value := t.rules.value(w.hits[i], w.amounts[i])
+		t.give(e, value)
+		t.visits.add(e, value)
 		s := &totals[side(e.Holdout)]
 		s.exposures++
 		s.hits += uint64(w.hits[i])
 		s.amount += w.amounts[i]
 	}
+	t.visits.next()
 	for i := range totals {
 		if s := &totals[i]; s.exposures > 0 {
 			t.visitors[i].give(s.value(&t.rules))

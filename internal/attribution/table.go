@@ -47,6 +47,7 @@ type Table struct {
 	visitors [2]counts // treated, held out
 	delays   [delayBins]uint64
 	young    map[youngPlace]uint64 // exposures that are younger than the window, of a table as of a time
+	visits   visits                // of a table as of a time
 	days     *days                 // of a tracker's table; nil: they are not counted
 }
 
@@ -133,7 +134,7 @@ func side(holdout bool) int {
 	return 0
 }
 
-// Observed returns what a model learns from, by variant and cell. The held out belong
+// Observed returns what was counted, by variant and cell. The held out belong
 // to it: they saw the baseline, and by no choice of their own.
 func (t *Table) Observed() []factorial.Observed {
 	var observed []factorial.Observed

@@ -84,6 +84,11 @@ func (t *Tracker) Table(now int64) *Table {
 	table := t.table.clone()
 	for _, j := range t.visitors {
 		j.young(table, t.now)
+		for i := range j.touches {
+			x := &j.touches[i]
+			table.visits.add(&x.Exposure, t.rules.value(x.hits, x.amount))
+		}
+		table.visits.next()
 	}
 	return table
 }

@@ -104,7 +104,7 @@ func (t *training) learn(ctx context.Context, begun *machine.BegunTraining) (*co
 		return nil, errNoObservations()
 	}
 	plan := t.rt.Plan
-	t.options.Seed = begun.Model.Run
+	t.options.Seed, t.options.Weighted = begun.Model.Run, table.Weighted()
 	trained, err := posterior.Train(ctx, plan.Space, plan.Model, plan.Reward, table.Observed(), t.options)
 	if err != nil {
 		return nil, err

@@ -36,6 +36,8 @@ type Options struct {
 	Seed  uint64
 	Draws int       // 0 for DefaultDraws
 	Bias  []float64 // by design factor, ≥ 0; nil for none
+	// Weighted is what the observations are worth as independent ones; nil: they are independent.
+	Weighted []factorial.Observed
 }
 
 // ParseBias returns the bias by design factor. Its error is a bad request that names
@@ -84,12 +86,18 @@ func Train(ctx context.Context, s *factorial.Space, m Model, r Reward, observed 
 	if err != nil {
 		return nil, err
 	}
+	weighted := observed
+	if o.Weighted != nil {
+		if weighted, err = checked(s, r, o.Weighted); err != nil {
+			return nil, err
+		}
+	}
 	var b belief
 	p := everywhere()
 	if m == MAB {
-		b = newArms(s.Variants(), observed, r == Numeric, o.Bias)
+		b = newArms(s.Variants(), weighted, r == Numeric, o.Bias)
 	} else {
-		fit, err := newRegression(s, observed, r == Numeric, o.Bias)
+		fit, err := newRegression(s, weighted, r == Numeric, o.Bias)
 		if err != nil {
 			return nil, fmt.Errorf("train: %w", err)
 		}

@@ -24,6 +24,8 @@ type TrainingDataConfig struct {
 type RewardConfig struct {
 	Name string `json:"name"`
 	Type string `json:"type"` // bool or numeric
+	// MaxValue is the most that the numeric rewards of one exposure count for, in magnitude; 0: no bound.
+	MaxValue float64 `json:"max_value,omitempty" since:"7"`
 }
 
 // AttributionConfig says which exposure a reward is credited to.

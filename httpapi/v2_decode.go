@@ -42,8 +42,9 @@ func (d *decoder) trainingDataConfig(c *optimization.TrainingDataConfig) {
 		"context_factors": d.unlessNull(set(&c.ContextFactors, factors)),
 		"reward": func() {
 			d.object(fields{
-				"name": set(&c.Reward.Name, d.name),
-				"type": set(&c.Reward.Type, oneOf(d, optimization.BoolReward, optimization.NumericReward)),
+				"name":      set(&c.Reward.Name, d.name),
+				"type":      set(&c.Reward.Type, oneOf(d, optimization.BoolReward, optimization.NumericReward)),
+				"max_value": set(&c.Reward.MaxValue, d.between("a number", 1e-6, 1e9)),
 			}, "name", "type")
 		},
 		"attribution": func() {

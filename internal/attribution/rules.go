@@ -23,9 +23,10 @@ const (
 
 // Rules are those of one optimization.
 type Rules struct {
-	First   bool  // the earliest exposure is credited, not the latest
-	Numeric bool  // rewards are numbers that are added up
-	Window  int64 // milliseconds
+	First   bool   // the earliest exposure is credited, not the latest
+	Numeric bool   // rewards are numbers that are added up
+	Window  int64  // milliseconds
+	Max     Amount // the most that an exposure or a visitor brings, in magnitude; 0: MaxValue
 }
 
 // NewRules checks what a client asked for; its error names every field at fault.
@@ -114,7 +115,8 @@ func (r *Rules) value(hits uint32, sum Amount) int64 {
 	if !r.Numeric {
 		return int64(min(hits, 1))
 	}
-	return int64(min(max(sum, -maxAmount), maxAmount))
+	most := cmp.Or(r.Max, maxAmount)
+	return int64(min(max(sum, -most), most))
 }
 
 // unit is what value counts in.

@@ -117,6 +117,11 @@ func (d *Definition) Plan() (*Plan, error) {
 	var err error
 	plan.Rules, err = attribution.NewRules(c.Attribution.Type, c.Attribution.ConversionWindowHours, c.Reward.Type == NumericReward)
 	p.AddError("training_data_config.attribution", err)
+	if most := c.Reward.MaxValue; most != 0 {
+		if plan.Rules.Max, err = attribution.AmountOf(most); err != nil || plan.Rules.Max <= 0 || !plan.Rules.Numeric {
+			p.Addf("training_data_config.reward.max_value", "must be above 0 and at most %g, of a numeric reward, got %v", float64(attribution.MaxValue), most)
+		}
+	}
 	checkHoldout(&p, d.HoldoutPercentage)
 	checkOrigins(&p, d.AllowedOrigins)
 	checkAutoTrain(&p, d.AutoTrain)

@@ -84,3 +84,10 @@ func ScheduleOf(m *catalogue.Model) cron.Schedule {
 	}
 	return readLearnMode(&p, &lc)
 }
+
+// TrainsAfterBatches reports whether a model is to be trained when a batch of successes has come.
+func TrainsAfterBatches(m *catalogue.Model) bool {
+	var p decision.Problems
+	var lc learningConfig
+	return m.ModelType == decision.ContextualBandit && readInto(&p, "learningConfig", m.LearningConfig, &lc) && lc.LearnMode == learnContinuous
+}

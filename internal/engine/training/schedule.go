@@ -1,6 +1,7 @@
 package training
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -15,9 +16,10 @@ import (
 // Retrainer starts the trainings that are due.
 type Retrainer struct {
 	training  *Training
-	Tried     map[string]time.Time // model → when its training was last started here
-	scheduled []*machine.Model     // those with a schedule
-	changes   uint64               // of models, before they were looked for
+	Tried     map[string]time.Time      // model → when its training was last started here
+	scheduled []*machine.Model          // those with a schedule
+	batches   map[*machine.Model]*batch // of those that are trained after one
+	changes   uint64                    // of models, before they were looked for
 }
 
 // NewRetrainer returns a retrainer that has tried nothing yet.
@@ -36,9 +38,12 @@ func (r *Retrainer) Look(ctx context.Context, now time.Time) {
 			r.start(ctx, mr.ID, mr, now)
 		}
 	}
+	for mr, b := range r.batches {
+		r.afterBatch(ctx, mr, b, now)
+	}
 }
 
-// find looks for the models that have a schedule.
+// find looks for the models that have a schedule, or are trained after batches.
 func (r *Retrainer) find() {
 	models := r.training.Machine.Directory.Models()
 	for id := range r.Tried {
@@ -46,10 +51,14 @@ func (r *Retrainer) find() {
 			delete(r.Tried, id)
 		}
 	}
-	r.scheduled = nil
+	known := r.batches
+	r.scheduled, r.batches = nil, map[*machine.Model]*batch{}
 	for _, mr := range models.All() {
 		if modelconfig.ScheduleOf(&mr.Record().Model) != nil {
 			r.scheduled = append(r.scheduled, mr)
+		}
+		if modelconfig.TrainsAfterBatches(&mr.Record().Model) {
+			r.batches[mr] = cmp.Or(known[mr], &batch{read: r.training.Machine.History.Applied()})
 		}
 	}
 }
@@ -57,8 +66,8 @@ func (r *Retrainer) find() {
 // Due reports whether a model's schedule came round since it was last trained,
 // changed, or tried.
 func (r *Retrainer) Due(rec *catalogue.ModelRecord, now time.Time) bool {
-	if rec.Status != decision.StatusActive && rec.Status != decision.StatusDraft {
-		return false // a paused or archived model rests
+	if rests(rec) {
+		return false
 	}
 	s := modelconfig.ScheduleOf(&rec.Model)
 	if s == nil {
@@ -69,6 +78,11 @@ func (r *Retrainer) Due(rec *catalogue.ModelRecord, now time.Time) bool {
 		from = t
 	}
 	return !s.Next(from).After(now)
+}
+
+// rests reports whether a model is paused or archived.
+func rests(rec *catalogue.ModelRecord) bool {
+	return rec.Status != decision.StatusActive && rec.Status != decision.StatusDraft
 }
 
 func (r *Retrainer) start(ctx context.Context, id string, mr *machine.Model, now time.Time) {

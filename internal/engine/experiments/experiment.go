@@ -66,6 +66,9 @@ func (s *Experiments) Create(ctx context.Context, w core.Write, definition json.
 	if c.StartedAt != 0 && d.Status != experiment.StatusActive {
 		return nil, core.Receipt{}, decision.Invalid("startedAt", "is for an experiment that is active from the beginning, got one that is %s", d.Status)
 	}
+	if err := s.checkPromotable(ctx, w.Principal.TenantID, &experiment.Definition{}, &d); err != nil {
+		return nil, core.Receipt{}, err
+	}
 	return core.Do[*catalogue.Experiment](ctx, s.Core, w.Header(command.KindCreateExperiment), c)
 }
 
@@ -75,7 +78,11 @@ func (s *Experiments) Update(ctx context.Context, w core.Write, id string, field
 	if err != nil {
 		return nil, core.Receipt{}, err
 	}
-	if _, err := old.Definition.With(fields); err != nil {
+	next, err := old.Definition.With(fields)
+	if err == nil {
+		err = s.checkPromotable(ctx, w.Principal.TenantID, &old.Definition, &next)
+	}
+	if err != nil {
 		return nil, core.Receipt{}, err
 	}
 	s.Reporter.flush(ctx, id) // customers served a moment ago keep their variant too

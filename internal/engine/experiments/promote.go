@@ -3,6 +3,7 @@ package experiments
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
@@ -64,4 +65,27 @@ func (s *Experiments) ProposePromotion(ctx context.Context, x *machine.Experimen
 		return errors.New(p.Reason)
 	}
 	return err
+}
+
+// checkPromotable refuses a change by which a model begins to compete for a promotion that the
+// registry would refuse. It is no part of applying: old logs have such experiments.
+func (s *Experiments) checkPromotable(ctx context.Context, tenant string, old, next *experiment.Definition) error {
+	promotes := func(d *experiment.Definition) bool { return d.AutoPromote && d.Status == experiment.StatusActive }
+	if !promotes(next) {
+		return nil
+	}
+	if err := s.Barrier(ctx); err != nil { // the model may have been registered through another node
+		return err
+	}
+	var p decision.Problems
+	for i, c := range next.Challengers {
+		mr, err := s.Machine.Directory.Find(tenant, c.ModelID)
+		if err != nil || promotes(old) && old.Uses(c.ModelID) {
+			continue
+		}
+		if is := mr.Record().RegistryStatus; is == decision.RegistryDraft || is == decision.RegistryArchived {
+			p.Addf(fmt.Sprintf("challengers[%d].modelId", i), "autoPromote cannot promote a model whose registry status is %s; make it a challenger first", is)
+		}
+	}
+	return p.Err()
 }

@@ -154,6 +154,16 @@ visit("of offers that are all the same none stands out", {}, async (page) => {
   assert.equal(await page.locator("svg.interval.more, svg.interval.less").count(), 0);
 });
 
+visit("an offer whose yeses get lost makes no other stand out", {}, async (page) => {
+  await answers(page, "feed", 4200, (i) => {
+    const old = i < 1200, lost = !old && i % 3 === 0;
+    return { offerId: `offer-${i % 3}`, outcome: i % 5 === 0 && !lost ? "accept" : "dismiss", ...(old && { timestamp: daysAgo(9) }) };
+  });
+  await page.getByText("The average leaves out offer-0").waitFor();
+  assert.doesNotMatch(await page.locator("h1").innerText(), /stands out/);
+  assert.equal(await page.locator("svg.interval.more").count(), 0);
+});
+
 visit("a fall has its day and its offer", {}, async (page) => {
   await answers(page, "fall", 6000, (i, random) => {
     const days = random() * 13, offerId = ["gold", "silver", "bronze"][i % 3];

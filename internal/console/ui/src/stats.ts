@@ -48,3 +48,19 @@ export function change(days: Count[], earlier: Count): { days: number; before: C
   }
   return found;
 }
+
+/** Whether answers to an offer seem to get lost: it has no noes, or its share is surely less than half
+ *  or more than twice of what it was. */
+function suspect(o: Count & { previous: Count }, z: number): boolean {
+  if (contacts(o) >= 30 && o.positives === contacts(o)) return true;
+  const [lower, upper] = wilson(o.positives, contacts(o), z), [least, most] = wilson(o.previous.positives, contacts(o.previous), z);
+  return upper < least / 2 || lower > most * 2;
+}
+
+/** The share of yes that offers are compared with, and the offers that it leaves out. What happened to
+ *  half of the offers or more is no fault of a feed. */
+export function average<T extends Count & { previous: Count }>(total: Count, offers: T[]): { mean: number; without: T[] } {
+  const z = together(offers.length), without = offers.filter((o) => suspect(o, z));
+  const rest = without.reduce<Count>((a, o) => ({ positives: a.positives - o.positives, responses: a.responses - o.responses, impressions: (a.impressions ?? 0) - (o.impressions ?? 0) }), total);
+  return 2 * without.length < offers.length && contacts(rest) > 0 ? { mean: share(rest), without } : { mean: share(total) || 0, without: [] };
+}

@@ -6,7 +6,7 @@ import { useGet, useGets } from "./api";
 import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
-import { change, contacts, differ, share, together, wilson, type Count } from "./stats";
+import { average, change, contacts, differ, share, together, wilson, type Count } from "./stats";
 import { worst } from "./models";
 import { conclusion, ends } from "./verdict";
 
@@ -45,12 +45,15 @@ export function Today() {
 const range = (o: Offer, all: Offers): [number, number] => wilson(o.positives, contacts(o), together(all.pagination.total));
 
 /** Whether an offer is accepted more or less than the average, by more than chance explains. */
-function tone(o: Offer, all: Offers): Tone {
-  const [lower, upper] = range(o, all), mean = all.total.rate ?? 0;
+function tone(o: Offer, all: Offers, mean: number): Tone {
+  const [lower, upper] = range(o, all);
   return all.pagination.total < 2 ? "" : lower > mean ? "more" : upper < mean ? "less" : "";
 }
 
-const best = (all: Offers): Offer | undefined => all.data.find((o) => tone(o, all) === "more");
+function best(all: Offers): Offer | undefined {
+  const { mean, without } = average(all.total, all.data);
+  return all.data.find((o) => !without.includes(o) && tone(o, all, mean) === "more");
+}
 
 /** Whether the share is another than it was, since when, and because of which offers. */
 function Compared({ total, previous, days }: Offers) {
@@ -85,7 +88,7 @@ function Works() {
   const shown = offers.data ?? last;
   useEffect(() => { if (offers.data) setLast(offers.data); }, [offers.data]);
   if (!shown) return offers.error ? <Problem error={offers.error} again={offers.again} /> : <Waiting rows={8} />;
-  const mean = shown.total.rate ?? 0;
+  const { mean, without } = average((first ?? shown).total, (first ?? shown).data);
   // An offer with few answers has a range so wide that it would press the others together.
   const max = Math.min(niceMax(Math.max(...shown.data.map((o) => (contacts(o) >= 30 ? range(o, shown)[1] : o.rate ?? 0)), mean * 1.5)), 1);
   const winner = first && best(first);
@@ -102,33 +105,33 @@ function Works() {
             <th scope="col" class="chart"><span class="sr">Range that chance explains</span><Scale max={max} mean={mean} /></th>
             <th scope="col" class="n wide">Points to last week</th>
           </tr></thead>
-          <tbody><Rows key={order} offers={shown} order={order} max={max} /></tbody>
+          <tbody><Rows key={order} offers={shown} order={order} max={max} mean={mean} /></tbody>
         </table>
       </Scroll>
+      {without.length > 0 && <p class="quiet">The average leaves out {list(without.map((o) => o.name))}: there are no noes, or the share is far from last week's. Check that all answers arrive.</p>}
       <p class="quiet">Offers are shown to different customers. What one of them would rather have, <a href="#/play">Play</a> says.</p>
     </section>
   );
 }
 
 /** A hundred offers, and the next hundred for who asks for them. */
-function Rows({ offers, order, max }: { offers: Offers; order: string; max: number }) {
+function Rows({ offers, order, max, mean }: { offers: Offers; order: string; max: number; mean: number }) {
   const [more, setMore] = useState(false);
   const next = useGet<Offers>(more && offers.pagination.cursor ? `${week}&order=${order}&cursor=${encodeURIComponent(offers.pagination.cursor)}` : null);
-  const mean = offers.total.rate ?? 0;
   return (
     <Fragment>
       {offers.data.map((o) => (
         <tr key={o.offerId + "/" + o.categoryId}>
-          <th scope="row">{o.name} <small>{remark(o, offers)}</small></th>
+          <th scope="row">{o.name} <small>{remark(o, offers, mean)}</small></th>
           <td class="wide quiet">{o.categoryId}</td>
           <td class="n">{num(o.responses)}</td>
           <td class="n strong">{pct(o.rate)}</td>
-          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={mean} tone={tone(o, offers)} />}
+          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={mean} tone={tone(o, offers, mean)} />}
             <span class="sr">{range(o, offers).map(pct).join(" to ")}</span></td>
           <td class="n wide">{moved(o, offers)}</td>
         </tr>
       ))}
-      {next.data ? <Rows offers={next.data} order={order} max={max} /> : offers.pagination.hasMore && <tr><td colSpan={6}><button type="button" onClick={() => setMore(true)}>Show 100 more of {num(offers.pagination.total)}</button></td></tr>}
+      {next.data ? <Rows offers={next.data} order={order} max={max} mean={mean} /> : offers.pagination.hasMore && <tr><td colSpan={6}><button type="button" onClick={() => setMore(true)}>Show 100 more of {num(offers.pagination.total)}</button></td></tr>}
     </Fragment>
   );
 }
@@ -138,8 +141,8 @@ function moved(o: Offer, all: Offers) {
   return o.rate != null && differ(o, o.previous, together(all.pagination.total)) ? points(o.rate - o.previous.rate!) : <span class="quiet">as before</span>;
 }
 
-function remark(o: Offer, all: Offers): string {
-  const is = tone(o, all), part = contacts(o) / contacts(all.total), fair = 1 / all.pagination.total;
+function remark(o: Offer, all: Offers, mean: number): string {
+  const is = tone(o, all, mean), part = contacts(o) / contacts(all.total), fair = 1 / all.pagination.total;
   if (is === "more" && part < fair / 2) return "accepted more, shown seldom";
   if (is === "less" && part > fair * 1.5) return "accepted less, shown often";
   return "";

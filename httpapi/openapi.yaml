@@ -4806,6 +4806,7 @@ components:
       properties:
         name: {type: string, minLength: 1, maxLength: 255}
         type: {type: string, enum: [bool, numeric]}
+        max_value: {type: number, format: double, minimum: 0.000001, maximum: 1000000000, description: "of a numeric reward: the most that the rewards of one exposure count for, in magnitude, and in measured_lift those of one visitor. Set it with public_serve, where visitors name the value"}
     V2Attribution:
       type: object
       required: [type, conversion_window_hours]
@@ -5479,7 +5480,7 @@ components:
         autoLearn: {type: boolean, description: "bayesian: learn from every outcome; bandits and online_learner always do"}
         filter: {$ref: "#/components/schemas/LearningFilter"}
         reward: {$ref: "#/components/schemas/LearningReward"}
-        learnMode: {type: string, enum: ["", manual, none, continuous, scheduled], description: "scheduled: the leader trains the model again by learnSchedule; the others say that training is asked for"}
+        learnMode: {type: string, enum: ["", manual, none, continuous, scheduled], description: "scheduled: the leader trains the model again by learnSchedule; continuous: it trains a contextual_bandit after each batch of 100 or more successes in a row, at most once an hour; the others say that training is asked for"}
         adaptive: {type: string, enum: ["off", ladder, blend], default: "off", description: "ladder: an offer's observed rate replaces the score as evidence comes; blend: the score is corrected by it. A new model's evidence starts from the recorded outcomes; where adaptive is switched on later, from the outcomes since, unless the model learns from every outcome"}
         maxEvidenceRows: {type: integer, format: int64, minimum: 1, default: 10000, description: "offers, categories and channels that are counted one by one, each"}
         smoothingWeight: {type: number, format: double, exclusiveMinimum: 0, default: 10, description: outcomes that a prior counts for}
@@ -6803,7 +6804,7 @@ components:
         trafficSplit: {$ref: "#/components/schemas/TrafficSplit"}
         challengers: {oneOf: [{$ref: "#/components/schemas/Challengers"}, {type: "null"}]}
         holdoutPercent: {$ref: "#/components/schemas/Percent"}
-        autoPromote: {type: boolean, description: "promote a challenger that has won by itself; the challengers are of the champion's family then. A new one: false unless given"}
+        autoPromote: {type: boolean, description: "promote a challenger that has won by itself; the challengers are of the champion's family then, and neither draft nor archived in the registry when the experiment becomes active. A new one: false unless given"}
         promoteThreshold: {type: number, format: double, minimum: 0, maximum: 1, description: "least gain in AUC, where it is known of both. A new one: 0.02 unless given"}
         promoteAfterDays: {type: integer, minimum: 0, maximum: 3650, description: "since the start. A new one: 14 unless given"}
         startedAt: {type: [string, "null"], format: date-time, description: "of a new one with the status active: when it began elsewhere. The outcomes since then that are recorded from now on count. Not in the future"}
@@ -6879,6 +6880,7 @@ components:
         significant: {type: boolean, description: "p below 0.05 over the number of challengers (Bonferroni), with enough samples; right for one look that was planned in advance"}
         insufficientData: {type: boolean, description: fewer than 100 samples}
         designEffect: {type: number, format: double, description: "by how much the variance of the rate is above that of independent outcomes, because customers answered several times; all figures allow for it"}
+        excess: {type: integer, format: int64, description: "outcomes that are not among the samples, because their customers answered far more often than others; absent: none"}
         anytime: {$ref: "#/components/schemas/AnytimeComparison"}
     SampleRatio:
       type: object

@@ -10,6 +10,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 )
 
 // The media types that are read and written.
@@ -30,6 +31,7 @@ type bodyReader struct {
 	broken bool // reading failed; there is no sense in going on
 
 	budget *bodyBudget
+	from   sender
 	taken  int // bytes of the budget
 }
 
@@ -58,7 +60,7 @@ func (b *bodyReader) Read(p []byte) (int, error) {
 }
 
 // readAll appends the whole body to dst, which is at most most bytes.
-func (b *bodyReader) readAll(dst []byte, most int) ([]byte, error) {
+func (b *bodyReader) readAll(dst []byte, most int, from *core.Principal) ([]byte, error) {
 	if b.length > most {
 		return dst, errTooLarge(most)
 	}
@@ -72,7 +74,8 @@ func (b *bodyReader) readAll(dst []byte, most int) ([]byte, error) {
 			return dst, errTooLarge(most)
 		}
 		if len(dst) > firstRead && cap(dst) > b.taken {
-			if err := b.budget.take(cap(dst) - b.taken); err != nil {
+			b.from = senderOf(from)
+			if err := b.budget.take(b.from, int64(b.taken), int64(cap(dst)-b.taken)); err != nil {
 				return dst, err
 			}
 			b.taken = cap(dst)
@@ -87,7 +90,7 @@ func (b *bodyReader) readAll(dst []byte, most int) ([]byte, error) {
 // free gives the memory of a body back to the budget.
 func (b *bodyReader) free() {
 	if b.taken > 0 {
-		b.budget.used.Add(-int64(b.taken))
+		b.budget.free(b.from, int64(b.taken))
 		b.taken = 0
 	}
 }

@@ -1,11 +1,14 @@
 package httpapi
 
 import (
+	"hash/maphash"
+	"sync"
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 )
 
 // bodyShare is the part of the node's memory that the bodies of requests may take, one of so many.
@@ -23,21 +26,59 @@ func BodyMemory(memory int64) int64 {
 // bodyBudget bounds the memory of all bodies that arrive or are worked on: whoever may send one
 // may send many at once, and leave them unfinished. A body of firstRead bytes is free, as the
 // number of connections bounds those.
+//
+// One key gets half of the memory and one tenant three quarters, so that others find room. A
+// single body may be larger than these shares.
 type bodyBudget struct {
 	most    int64
 	used    atomic.Int64
 	refused prometheus.Counter
+
+	mu   sync.Mutex
+	held map[uint64]int64 // by sender.key and by sender.tenant
 }
 
-// take takes n bytes, or none and returns an error.
-func (b *bodyBudget) take(n int) error {
-	if b.used.Add(int64(n)) <= b.most {
-		return nil
+// sender is who sends a body, as hashes: a request's strings end with the request.
+type sender struct{ tenant, key uint64 }
+
+var senderSeed = maphash.MakeSeed()
+
+func senderOf(p *core.Principal) sender {
+	tenant := maphash.String(senderSeed, p.TenantID)
+	return sender{tenant, 31*tenant + maphash.String(senderSeed, p.KeyID) + 1}
+}
+
+// take takes n more bytes for a body that has some, or none and returns an error.
+func (b *bodyBudget) take(from sender, has, n int64) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	key, tenant := b.held[from.key], b.held[from.tenant]
+	if b.used.Load()+n > b.most || key > has && key+n > b.most/2 || tenant > has && tenant+n > b.most/4*3 {
+		b.refused.Inc()
+		return &decision.Error{
+			Kind: decision.KindUnavailable, Reason: "body_memory",
+			Msg: "the bodies of other requests take the memory that this node has for them, or this key's share of it; send the request again",
+		}
 	}
-	b.used.Add(-int64(n))
-	b.refused.Inc()
-	return &decision.Error{
-		Kind: decision.KindUnavailable, Reason: "body_memory",
-		Msg: "the bodies of other requests take the memory that this node has for them; send the request again",
+	b.add(from, n)
+	return nil
+}
+
+// free gives n bytes back.
+func (b *bodyBudget) free(from sender, n int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.add(from, -n)
+}
+
+func (b *bodyBudget) add(from sender, n int64) {
+	if b.held == nil {
+		b.held = map[uint64]int64{}
+	}
+	b.used.Add(n)
+	for _, who := range [...]uint64{from.key, from.tenant} {
+		if b.held[who] += n; b.held[who] == 0 {
+			delete(b.held, who)
+		}
 	}
 }

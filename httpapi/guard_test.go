@@ -210,29 +210,38 @@ func TestTooLargeIsAnsweredToWhoStillSends(t *testing.T) {
 	}
 }
 
-// Bodies that are not finished take a bounded memory, which their end gives back.
+// Bodies that are not finished take a bounded memory, which their end gives back. No key and
+// no tenant gets all of it.
 func TestUnfinishedBodiesAreBounded(t *testing.T) {
 	ts := startServer(t, func(c *Config) { c.BodyMemory = 256 << 10 }, testRoutes)
 	const size = 60 << 10
-	begin := func() net.Conn {
+	begin := func(key string) net.Conn {
 		conn, err := net.Dial("tcp", ts.addr)
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = fmt.Fprintf(conn, "POST /echo HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer viewer@t1\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", size, strings.Repeat(" ", size-2))
+		_, err = fmt.Fprintf(conn, "POST /echo HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", key, size, strings.Repeat(" ", size-2))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return conn
 	}
 	var open []net.Conn
-	for i := 1; i <= 4; i++ {
-		open = append(open, begin())
-		waitFor(t, func() bool { return ts.bodies.used.Load() == int64(i*size) })
-	}
-	r := ts.do(post, "/echo", "viewer@t1", `"`+strings.Repeat("x", size)+`"`)
-	if r.status != 503 || r.header.Get("Retry-After") == "" {
-		t.Errorf("a body beyond the memory: got %d, Retry-After %q, want 503 with it", r.status, r.header.Get("Retry-After"))
+	for i, c := range []struct{ key, refused, beyond string }{
+		{key: "viewer@t1"},
+		{"viewer@t1", "viewer@t1", "the key's share"},
+		{"editor@t1", "admin@t1", "the tenant's share"},
+		{"viewer@t2", "viewer@t3", "the memory"},
+	} {
+		open = append(open, begin(c.key))
+		waitFor(t, func() bool { return ts.bodies.used.Load() == int64((i+1)*size) })
+		if c.refused == "" {
+			continue
+		}
+		r := ts.do(post, "/echo", c.refused, `"`+strings.Repeat("x", size)+`"`)
+		if r.status != 503 || r.header.Get("Retry-After") == "" {
+			t.Errorf("a body beyond %s: got %d, Retry-After %q, want 503 with it", c.beyond, r.status, r.header.Get("Retry-After"))
+		}
 	}
 	if r := ts.do(post, "/echo", "viewer@t1", `"small"`); r.status != 200 {
 		t.Errorf("a small body next to large ones: got %d, want 200", r.status)

@@ -147,7 +147,7 @@ func (rq *request) bulkBody() (total int, err error) {
 // JSON concerns no other line: collectors send what they were given, again and again.
 func (rq *request) wrapOutcomes() (err error) {
 	if rq.ndjson {
-		if rq.body, err = rq.stream.readAll(rq.buffer[:0], rq.server.cfg.MaxBody); err != nil {
+		if rq.body, err = rq.stream.readAll(rq.buffer[:0], rq.server.cfg.MaxBody, &rq.principal); err != nil {
 			return err
 		}
 	}

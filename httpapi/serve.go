@@ -139,7 +139,7 @@ func (rq *request) admit(ctx *fasthttp.RequestCtx) error {
 	if t := rq.route.bodyTime; t > 0 {
 		extend(rq.conn, t, t+rq.server.cfg.WriteTimeout)
 	}
-	rq.buffer, err = rq.stream.readAll(rq.buffer[:0], most)
+	rq.buffer, err = rq.stream.readAll(rq.buffer[:0], most, &rq.principal)
 	rq.body = rq.buffer
 	return err
 }

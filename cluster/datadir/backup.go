@@ -16,6 +16,7 @@ import (
 	"github.com/praetor-engine/praetor/cluster/logstore"
 	"github.com/praetor-engine/praetor/cluster/members"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/durable"
 	"github.com/praetor-engine/praetor/snapshot"
 )
 
@@ -45,7 +46,7 @@ func RestoreBackup(f Founders, backup io.Reader) (*snapshot.Manifest, error) {
 	if len(entries) > 0 {
 		return nil, decision.Errorf(decision.KindConflict, "directory %s is not empty; a backup is restored into an empty one", f.DataDir)
 	}
-	if err := os.MkdirAll(f.DataDir, 0o700); err != nil {
+	if err := durable.MkdirAll(f.DataDir, 0o700); err != nil {
 		return nil, err
 	}
 	received := filepath.Join(f.DataDir, "restore.tmp")

@@ -18,12 +18,12 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster/logstore"
+	"github.com/praetor-engine/praetor/internal/durable"
 	"github.com/praetor-engine/praetor/snapshot"
 )
 
@@ -70,7 +70,7 @@ type Options struct {
 // Open takes a data directory for this process, makes what is missing, and verifies
 // what the node starts from. On an error nothing was changed, except in a new directory.
 func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
-	if err := os.MkdirAll(path, 0o700); err != nil {
+	if err := durable.MkdirAll(path, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
 	lock, err := Lock(path)

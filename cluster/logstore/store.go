@@ -10,6 +10,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"sync"
 	"syscall"
@@ -20,6 +22,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/durable"
 )
 
 // ErrDamaged is wrapped by the errors of records that are not what was written.
@@ -60,6 +63,11 @@ const boltTimeout = time.Second
 func Open(dir string, readOnly bool) (s *Store, err error) {
 	path := filepath.Join(dir, FileName)
 	defer recoverDamage(path, &err)
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && !readOnly {
+		if err := create(path); err != nil {
+			return nil, fmt.Errorf("make the log %s: %w", path, err)
+		}
+	}
 	bolt, err := raftboltdb.New(raftboltdb.Options{
 		Path: path,
 		BoltOptions: &bbolt.Options{
@@ -81,6 +89,23 @@ func Open(dir string, readOnly bool) (s *Store, err error) {
 		OnFail:    func(error) {},
 		OnWrite:   func(time.Duration) {},
 	}, nil
+}
+
+// create makes an empty log under another name first: bbolt cannot open a file whose first
+// pages a power cut has torn.
+func create(path string) error {
+	temp := path + ".tmp"
+	if err := os.RemoveAll(temp); err != nil {
+		return err
+	}
+	db, err := bbolt.Open(temp, 0o600, &bbolt.Options{Timeout: boltTimeout})
+	if err != nil {
+		return err
+	}
+	if err := db.Close(); err != nil {
+		return err
+	}
+	return durable.Rename(temp, path)
 }
 
 // recoverDamage turns a panic of the log store into an error: bbolt asserts the

@@ -16,6 +16,7 @@ import (
 	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/app"
+	"github.com/praetor-engine/praetor/internal/durable"
 	"github.com/praetor-engine/praetor/internal/objectstore"
 	"github.com/praetor-engine/praetor/internal/state"
 	"github.com/praetor-engine/praetor/snapshot"
@@ -57,6 +58,9 @@ func (c *saveCommand) Run(ctx context.Context, env *environment) error {
 	}
 	if err != nil {
 		return fmt.Errorf("the backup is whole, in %s: %w", part.Name(), err)
+	}
+	if err := durable.SyncDir(filepath.Dir(c.File)); err != nil {
+		return fmt.Errorf("the backup is whole, in %s, but a power cut may lose it: %w", c.File, err)
 	}
 	fmt.Fprintf(env.out, "%s: everything up to log index %d, %d bytes, every file as written\n", c.File, index, m.Size())
 	return nil

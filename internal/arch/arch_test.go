@@ -25,9 +25,10 @@ var may = map[string][]string{
 	"internal/testenv":     {}, // for tests
 	"internal/certificate": {}, // both listeners have certificates from files
 	"internal/jsontext":    {"internal/decision"},
+	"internal/durable":     {},
 	"internal/stored":      {},
 	"internal/learn":       {"internal/decision", "internal/wire"},
-	"internal/learn/":      {"internal/decision", "internal/wire", "internal/learn", "internal/learn/"},
+	"internal/learn/":      {"internal/jsontext", "internal/decision", "internal/wire", "internal/learn", "internal/learn/"},
 	"internal/catalogue":   {"internal/audit", "internal/decision", "internal/experiment", "internal/stored", "internal/wire"},
 	"internal/command":     {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/offers", "internal/optimization", "internal/stored", "internal/wire"},
 	"internal/history":     {"internal/command", "internal/decision", "internal/summaries", "internal/wire"},
@@ -35,7 +36,7 @@ var may = map[string][]string{
 	// The decisions of this node that wait for their outcomes.
 	"internal/labels":    {"internal/decision", "internal/wire"},
 	"internal/offers":    {"internal/decision", "internal/learn", "internal/wire"},
-	"internal/pending":   {"internal/command", "internal/decision", "internal/wire"},
+	"internal/pending":   {"internal/durable", "internal/command", "internal/decision", "internal/wire"},
 	"internal/dataset":   {"internal/decision", "internal/learn"},
 	"internal/simulator": {"internal/decision"},
 	// Pure rules about models; the engine applies them.
@@ -45,7 +46,7 @@ var may = map[string][]string{
 	"internal/audit":       {"internal/decision", "internal/stored", "internal/wire"},
 	"internal/event":       {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/wire"},
 	"internal/idempotency": {"internal/decision", "internal/stored", "internal/wire"},
-	"internal/decisionlog": {"internal/decision", "internal/jsontext"},
+	"internal/decisionlog": {"internal/durable", "internal/decision", "internal/jsontext"},
 	"internal/historyfile": {},
 	// The files of the lake.
 	"internal/lakefile": {"internal/decision", "internal/decisionlog", "internal/jsontext", "internal/objectstore"},
@@ -60,7 +61,7 @@ var may = map[string][]string{
 	"internal/factorial/posterior": {"internal/decision", "internal/factorial", "internal/learn/encode", "internal/wire"},
 	"internal/attribution":         {"internal/decision", "internal/factorial", "internal/wire"},
 	"internal/vault":               {},
-	"internal/objectstore":         {}, // directories and buckets
+	"internal/objectstore":         {"internal/durable"}, // directories and buckets
 	"internal/objectstore/":        {},
 	"internal/warehouse/":          {"internal/attribution", "internal/decision", "internal/endpoint", "internal/warehouse"},
 	"internal/optimization":        {"internal/attribution", "internal/decision", "internal/factorial", "internal/factorial/posterior", "internal/stored", "internal/wire"},
@@ -70,10 +71,10 @@ var may = map[string][]string{
 	"cluster/logentry":             {"internal/decision", "internal/wire"},
 	"cluster/logtime":              {},
 	"cluster/members":              {"internal/decision", "internal/wire"},
-	"cluster/logstore":             {"cluster/logentry", "cluster/members", "internal/decision"},
+	"cluster/logstore":             {"internal/durable", "cluster/logentry", "cluster/members", "internal/decision"},
 	"cluster/nodeport":             {"cluster/logentry", "cluster/members", "internal/certificate", "internal/decision", "internal/wire"},
 	"cluster/commit":               {"cluster/logentry", "internal/decision"},
-	"cluster/datadir":              {"cluster/logentry", "cluster/logstore", "cluster/members", "internal/decision", "internal/wire", "snapshot"},
+	"cluster/datadir":              {"internal/durable", "cluster/logentry", "cluster/logstore", "cluster/members", "internal/decision", "internal/wire", "snapshot"},
 	"actors":                       {"internal/attribution", "internal/decision", "internal/evidence", "internal/learn", "internal/learn/types", "internal/optimization"},
 	// What a client may set of a model, and what learners make of it.
 	"internal/modelconfig": {"internal/catalogue", "internal/decision", "internal/evidence", "internal/evolve", "internal/learn", "internal/learn/types"},
@@ -98,7 +99,7 @@ var may = map[string][]string{
 	"internal/engine/lakes":      {"internal/catalogue", "internal/command", "internal/decision", "internal/decisionlog", "internal/engine/core", "internal/lakefile", "internal/objectstore", "internal/part", "internal/part/lake"},
 	"internal/engine/warehouses": {"internal/attribution", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/machine", "internal/warehouse", "internal/warehouse/"},
 	"internal/engine/registry": {
-		"internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/evidence", "internal/learn", "internal/learn/boosted", "internal/learn/types",
+		"internal/jsontext", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/evidence", "internal/learn", "internal/learn/boosted", "internal/learn/types",
 		"internal/machine", "internal/modelconfig", "internal/pmml",
 	},
 	"internal/engine/training": {
@@ -125,7 +126,7 @@ var may = map[string][]string{
 		"internal/factorial/posterior", "internal/machine", "internal/optimization",
 	},
 	"internal/engine": {
-		"actors", "cluster", "internal/engine/", "internal/catalogue", "internal/certificate", "internal/command", "internal/decision", "internal/decisionlog", "internal/endpoint", "internal/history",
+		"internal/durable", "actors", "cluster", "internal/engine/", "internal/catalogue", "internal/certificate", "internal/command", "internal/decision", "internal/decisionlog", "internal/endpoint", "internal/history",
 		"internal/idempotency", "internal/labels", "internal/machine", "internal/mlclient", "internal/monitor", "internal/objectstore", "internal/optimization", "internal/part", "internal/pending", "internal/scoring", "internal/vault", "internal/warehouse",
 	},
 	// One call for everything that belongs to a score. It sees models as they are
@@ -152,7 +153,7 @@ var may = map[string][]string{
 	"internal/moving":           {"client"},
 	"internal/completion":       {},
 	"internal/evaluate/offline": {"internal/decision", "internal/engine/registry", "internal/evaluate", "internal/evaluate/logged"},
-	"cmd/praetor":               {"client", "internal/assistant", "internal/completion", "internal/moving", "internal/evaluate/", "cluster", "snapshot", "internal/app", "internal/decision", "internal/demo", "internal/engine/core", "internal/engine/registry", "internal/machine", "internal/evaluate", "internal/historyfile", "internal/lakerows", "internal/objectstore", "internal/state"},
+	"cmd/praetor":               {"internal/durable", "client", "internal/assistant", "internal/completion", "internal/moving", "internal/evaluate/", "cluster", "snapshot", "internal/app", "internal/decision", "internal/demo", "internal/engine/core", "internal/engine/registry", "internal/machine", "internal/evaluate", "internal/historyfile", "internal/lakerows", "internal/objectstore", "internal/state"},
 	"internal/arch":             {},
 	"bench":                     {"bench/chart", "bench/generator", "bench/nodes", "bench/peers", "bench/rawraft", "bench/results", "cluster", "httpapi", "internal/app", "client", "internal/decision", "internal/engine", "internal/machine", "internal/simulator", "snapshot"},
 	// What looks at nodes from outside knows nothing of what is in them.
@@ -172,6 +173,8 @@ var may = map[string][]string{
 	"bench/adaptive": {
 		"bench", "bench/chart", "bench/results", "internal/decision", "internal/evidence", "internal/learn", "internal/learn/types", "internal/simulator",
 	},
+	"bench/overload":  {"bench/generator", "bench/nodes", "bench/results"},
+	"bench/powercut":  {},
 	"bench/chart":     {},
 	"bench/customers": {"bench", "bench/generator", "bench/nodes", "bench/results", "internal/decision", "internal/summaries", "internal/wire", "snapshot"},
 	// Policies in simulated worlds; praetor's learners play in process and through
@@ -180,7 +183,7 @@ var may = map[string][]string{
 	"bench/regret": {
 		"bench", "bench/chart", "bench/results", "internal/attribution", "internal/evaluate", "internal/factorial", "internal/factorial/posterior", "internal/learn", "internal/optimization",
 	},
-	"bench/": {"bench/adaptive", "bench", "bench/customers", "bench/results", "bench/chaos", "bench/learners", "bench/nodes", "bench/policies", "bench/rawraft", "bench/regret", "bench/soak", "cluster", "httpapi", "internal/app", "client", "internal/decision", "internal/engine", "internal/lakerows", "internal/objectstore", "internal/simulator", "snapshot"},
+	"bench/": {"bench/overload", "bench/adaptive", "bench", "bench/customers", "bench/results", "bench/chaos", "bench/learners", "bench/nodes", "bench/policies", "bench/rawraft", "bench/regret", "bench/soak", "cluster", "httpapi", "internal/app", "client", "internal/decision", "internal/engine", "internal/lakerows", "internal/objectstore", "internal/simulator", "snapshot"},
 }
 
 // alone lists the libraries that only the named packages may import, with the

@@ -16,6 +16,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/durable"
 	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
@@ -42,9 +43,9 @@ func (l *Log) erase(tenant, content, ending string) {
 	path := filepath.Join(f.options.Dir, tenant, hex.EncodeToString(name[:])+ending)
 	f.mu.Lock() // eraseOne removes the file unless it is asked for again
 	defer f.mu.Unlock()
-	err := os.MkdirAll(filepath.Dir(path), 0o700) // what is queued may be the tenant's first
+	err := durable.MkdirAll(filepath.Dir(path), 0o700) // what is queued may be the tenant's first
 	if err == nil {
-		err = os.WriteFile(path, []byte(content), 0o600)
+		err = durable.WriteFile(path, path+endTemp, []byte(content)) // after a snapshot the log does not ask again
 	}
 	if err != nil {
 		f.warn(err)
@@ -202,7 +203,7 @@ func rewriteWithout(path string, e *erasure) (size int64, err error) {
 	if info, err = os.Stat(temp); err != nil {
 		return 0, err
 	}
-	return info.Size(), errors.Join(os.Rename(temp, path), syncDir(filepath.Dir(path)))
+	return info.Size(), durable.Rename(temp, path)
 }
 
 // copyLines copies all lines that stay.

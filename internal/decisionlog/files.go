@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/durable"
 )
 
 // The endings of files.
@@ -129,7 +130,7 @@ func (f *files) flushOne(key stream, g *growing) error {
 
 func (f *files) create(key stream, g *growing) error {
 	dir := filepath.Join(f.options.Dir, key.tenant)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	now := time.Now().UTC()
@@ -215,7 +216,7 @@ func (f *files) completeOne(path string) error {
 	} else if err := os.Rename(path, done); err != nil {
 		return err
 	}
-	if err := syncDir(filepath.Dir(done)); err != nil {
+	if err := durable.SyncDir(filepath.Dir(done)); err != nil {
 		return err
 	}
 	info, err := os.Stat(done)
@@ -233,14 +234,6 @@ func (f *files) completeOne(path string) error {
 const nameTime = "20060102T150405.000"
 
 func nameOf(t time.Time) string { return t.UTC().Format(nameTime) }
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
 
 // shed deletes the oldest complete files while all together are too large.
 func (f *files) shed() {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/rs/zerolog"
@@ -12,6 +11,7 @@ import (
 	"github.com/praetor-engine/praetor/actors"
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
+	"github.com/praetor-engine/praetor/internal/durable"
 	"github.com/praetor-engine/praetor/internal/engine/cells"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/jobs"
@@ -40,7 +40,7 @@ type localState struct {
 
 func openLocal(config *Config, log zerolog.Logger) (*localState, error) {
 	// The log holds the pepper of the keys' hashes: nobody else reads here.
-	if err := os.MkdirAll(config.Cluster.DataDir, 0o700); err != nil {
+	if err := durable.MkdirAll(config.Cluster.DataDir, 0o700); err != nil {
 		return nil, fmt.Errorf("engine: data directory: %w", err)
 	}
 	options := history.DefaultOptions()

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/praetor-engine/praetor/internal/durable"
 )
 
 // directory is a store in a directory, which the first Put makes.
@@ -51,7 +53,7 @@ func (d directory) Put(ctx context.Context, name string, from io.Reader, size in
 	}
 	defer func() {
 		if err = errors.Join(err, f.Close()); err == nil {
-			err = os.Rename(f.Name(), path)
+			err = durable.Rename(f.Name(), path)
 		}
 		if err != nil {
 			err = errors.Join(err, os.Remove(f.Name()))
@@ -73,10 +75,10 @@ func (d directory) Put(ctx context.Context, name string, from io.Reader, size in
 }
 
 func (d directory) makeFolder(path string) error {
-	if err := os.MkdirAll(d.root, 0o700); err != nil || !d.shared {
-		return errors.Join(err, os.MkdirAll(path, 0o700))
+	if err := durable.MkdirAll(d.root, 0o700); err != nil || !d.shared {
+		return errors.Join(err, durable.MkdirAll(path, 0o700))
 	}
-	return os.MkdirAll(path, 0o755)
+	return durable.MkdirAll(path, 0o755)
 }
 
 func removeAbandoned(dir string) error {
@@ -127,7 +129,11 @@ func (d directory) Delete(_ context.Context, name string) error {
 	if err := checkName(name); err != nil {
 		return err
 	}
-	if err := os.Remove(d.path(name)); !errors.Is(err, fs.ErrNotExist) {
+	err := os.Remove(d.path(name))
+	if err == nil {
+		err = durable.SyncDir(filepath.Dir(d.path(name)))
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"os"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/durable"
 )
 
 // A node that stops writes its decisions to a file and takes them up again when it
@@ -50,7 +51,7 @@ func (s *Store) Save(path string) error {
 	w := bufio.NewWriterSize(f, 1<<20)
 	err = errors.Join(s.write(w), w.Flush(), f.Sync(), f.Close())
 	if err == nil {
-		err = os.Rename(temporary, path)
+		err = durable.Rename(temporary, path)
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("pending: save the decisions: %w", err), os.Remove(temporary))

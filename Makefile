@@ -125,6 +125,13 @@ chaos-brief: $(CHAOS)/praetor ## every fault once, shorter: about three minutes
 	@rm -f $(CHAOS)/brief.jsonl
 	$(GO) run ./bench/cmd/praetor-chaos run --rounds 21 --brief --report $(CHAOS)/brief.jsonl --praetor $(CHAOS)/praetor --dir $(CHAOS)
 
+.PHONY: powercut powercut-brief
+powercut: build ## start a node from what a power cut leaves after each of its system calls (see docs/reliability.md)
+	.ci/powercut
+
+powercut-brief: build ## the same for a sample of the crash points
+	.ci/powercut -brief
+
 parity: $(LIGHTGBM)/.made ## compare scores and explanations with LightGBM's on 100 000 random rows
 	PRAETOR_LIGHTGBM=$(LIGHTGBM)/large $(GO) test -count=1 -run Large -v ./internal/learn/boosted
 

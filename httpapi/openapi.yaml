@@ -1933,7 +1933,7 @@ paths:
         - {$ref: "#/components/parameters/MinIndex"}
       responses:
         "200":
-          description: "a part of the list; total is null where counting would need a scan, and has those of customers who were erased"
+          description: "a part of the list; total is null where counting would need a scan"
           headers:
             X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
             X-Stale: {$ref: "#/components/headers/Stale"}

@@ -4,9 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/notifications"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
+	"github.com/praetor-engine/praetor/internal/engine/registry"
 )
 
 // An erased customer is in no list, no training and no summary, also after a restart
@@ -28,8 +30,8 @@ func TestErasedCustomersAreGone(t *testing.T) {
 				t.Errorf("%s: the history has %+v", when, o)
 			}
 		}
-		if len(all.Items) != 60 {
-			t.Errorf("%s: the history has %d interactions, want the 60 of the other customers", when, len(all.Items))
+		if len(all.Items) != 60 || all.Total != 60 {
+			t.Errorf("%s: the history has %d interactions and the total %d, want the 60 of the other customers", when, len(all.Items), all.Total)
 		}
 		one, err := n.Outcomes.Interactions(n.ctx, n.tenant, outcomes.HistoryFilter{CustomerID: "c3"}, core.Page{Limit: 100})
 		if err != nil || len(one.Items) != 0 || one.Total != 0 {
@@ -60,5 +62,37 @@ func TestErasedCustomersAreGone(t *testing.T) {
 	n.record(outcome("click", "c3", "o1")) // the customer comes back
 	if s, err := n.Outcomes.Summaries(n.tenant, "c3"); err != nil || len(s) != 1 || s[0].Positives != 1 {
 		t.Errorf("the summaries of a new life are %+v, %v", s, err)
+	}
+}
+
+// A category is a part of what a model has learned: a training after the erasure removes it.
+// Earlier versions still have it, so only the export of a new model is without it.
+func TestATrainingRemovesAnErasedCategory(t *testing.T) {
+	n := fresh(t)
+	m := n.model("m", decision.ContextualBandit)
+	only := outcome("click", "erased", "o1")
+	only.Attributes = decision.Row{{Name: "employer", Kind: decision.Text, Text: "one-of-a-kind"}}
+	n.record(append(mixed(300), only)...)
+	exported := func() bool {
+		d, err := n.Registry.ExportModel(n.ctx, n.tenant, m.ID, registry.FormatPraetor)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Contains(string(d.Body), "one-of-a-kind")
+	}
+	if !exported() {
+		t.Fatal("the model has not learned the category")
+	}
+	if _, err := n.Outcomes.EraseCustomer(n.ctx, n.w(), "erased"); err != nil {
+		t.Fatal(err)
+	}
+	n.train(m.ID)
+	if strings.Contains(n.state(m.ID), "one-of-a-kind") {
+		t.Error("the state has the category after a training")
+	}
+	m = n.model("new", decision.ContextualBandit)
+	n.train(m.ID)
+	if exported() {
+		t.Error("the export of a new model has the category")
 	}
 }

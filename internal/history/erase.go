@@ -1,8 +1,11 @@
 package history
 
 import (
+	"errors"
 	"maps"
 	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/summaries"
@@ -83,7 +86,8 @@ func (im *image) erasedOf(space uint32) *erased {
 
 // Erase forgets a customer: the summaries at once, and all interactions up to this
 // entry. These are shown to nobody from the entry on, and are removed from disk in the
-// background; they go on being counted. It reports whether there were summaries.
+// background; they go on being counted, unless Uncount comes first. It reports whether there
+// were summaries.
 func (b *Batch) Erase(tenant uint32, customer string) (known bool) {
 	t := b.image.tenant(tenant)
 	if b.err != nil || t == nil {
@@ -93,4 +97,56 @@ func (b *Batch) Erase(tenant uint32, customer string) (known bool) {
 	t.erased.add(&j) // at once: the same entry may undo an import
 	b.jobs = append(b.jobs, j)
 	return t.summaries.Forget(customer)
+}
+
+// Uncount takes a customer's interactions out of the tenant's count. Erase must follow. Like
+// UndoImport it reads from disk, and finds the same however far a node has swept.
+func (b *Batch) Uncount(tenant uint32, customer string) {
+	t := b.image.tenant(tenant)
+	if b.err != nil || t == nil || len(t.segments) == 0 {
+		return
+	}
+	hash, hidden := summaries.Hash(customer), t.erased.load()
+	start := after(*t.floor.Load())
+	if done := hidden.customers[hash]; start.Less(done) {
+		start = done
+	}
+	for _, k := range b.keys { // of this entry: not on disk yet
+		if k == (indexKey{kindCustomer, t.space, hash, k.id}) && !k.id.Less(start) {
+			t.uncount(k.id)
+		}
+	}
+	if start.Index < b.index {
+		b.check(b.uncountStored(t, hash, start, hidden))
+	}
+}
+
+// uncountStored is Uncount for earlier entries. The index is enough, except while it still has
+// rows of an import that was undone.
+func (b *Batch) uncountStored(t *tenant, hash uint64, start decision.InteractionID, hidden hidden) error {
+	if err := b.image.index.write(); err != nil {
+		return err
+	}
+	it, err := b.image.db.NewIter(&pebble.IterOptions{
+		LowerBound: appendCustomerKey(nil, t.space, hash, start),
+		UpperBound: appendCustomerKey(nil, t.space, hash, decision.InteractionID{Index: b.index}),
+	})
+	if err != nil {
+		return err
+	}
+	defer it.Close()
+	var o decision.Outcome
+	for ok := it.First(); ok; ok = it.Next() {
+		id, err := keyID(it.Key(), indexKeySize)
+		if err == nil && len(hidden.imports) > 0 {
+			if err = b.image.read(t.space, id, &o); errors.Is(err, errErased) || err == nil && hidden.hides(&o) {
+				continue
+			}
+		}
+		if err != nil {
+			return corruptRow("history.Uncount", t.ordinal, id, err)
+		}
+		t.uncount(id)
+	}
+	return it.Error()
 }

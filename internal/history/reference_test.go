@@ -76,9 +76,9 @@ func (w *reference) apply(index uint64, e entry) {
 			w.retain(t)
 		case "drop":
 			delete(w.tenants, p.tenant)
-		case "erase":
+		case "erase", "uncount":
 			if t := w.tenants[p.tenant]; t != nil {
-				t.erase(p.outcome.CustomerID)
+				t.erase(p.outcome.CustomerID, p.kind == "uncount")
 			}
 		case "undo":
 			if t := w.tenants[p.tenant]; t != nil {
@@ -126,10 +126,12 @@ func (w *reference) add(t *referenceTenant, o decision.Outcome) {
 	t.segments[n-1] = append(t.segments[n-1], referenceRow{outcome: o, entryAt: w.clock})
 }
 
-func (t *referenceTenant) erase(customer string) {
+func (t *referenceTenant) erase(customer string, uncount bool) {
 	for _, s := range t.segments {
 		for i := range s {
-			s[i].erased = s[i].erased || s[i].outcome.CustomerID == customer
+			if r := &s[i]; !r.erased && r.outcome.CustomerID == customer {
+				r.erased, r.undone = true, r.undone || uncount
+			}
 		}
 	}
 	sh := &t.shards[shardOf((customer))]
@@ -402,7 +404,7 @@ func genEntry(customers, offers []string, tenants []uint32) *rapid.Generator[ent
 			case kind > 42:
 				p.kind, p.outcome.ImportID = "undo", rapid.SampledFrom([]string{"july", "august"}).Draw(t, "undone")
 			case kind > 40:
-				p.kind, p.outcome.CustomerID = "erase", rapid.SampledFrom(customers).Draw(t, "erased")
+				p.kind, p.outcome.CustomerID = rapid.SampledFrom([]string{"erase", "uncount"}).Draw(t, "how"), rapid.SampledFrom(customers).Draw(t, "erased")
 			case kind == 0:
 				p.kind = "drop"
 			case kind == 1:

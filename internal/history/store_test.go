@@ -80,6 +80,9 @@ func apply(t failer, s *Store, index uint64, e entry) []decision.Outcome {
 			out = append(out, o)
 		case "drop":
 			b.DropTenant(p.tenant)
+		case "uncount":
+			b.Uncount(p.tenant, p.outcome.CustomerID)
+			fallthrough
 		case "erase":
 			b.Erase(p.tenant, p.outcome.CustomerID)
 		case "undo":

@@ -17,7 +17,7 @@ type tenant struct {
 	segments []segment // the apply goroutine's alone
 	// floor is the last id that retention dropped; nothing up to it is shown.
 	floor atomic.Pointer[decision.InteractionID]
-	rows  atomic.Int64 // from the floor on, with those of customers who were erased
+	rows  atomic.Int64 // from the floor on, with those of customers who were erased without Uncount
 
 	erased erased
 

@@ -20,6 +20,9 @@ func applyEraseCustomer(m *Machine, ctx *entryContext, tenant string, c command.
 	if err := m.removeCopies(ctx, tenant, c.CustomerID, ""); err != nil {
 		return Nothing{}, err
 	}
+	if m.Catalogue.Settings().Level >= command.LevelUncount {
+		ctx.batch.Uncount(t.Ordinal, c.CustomerID)
+	}
 	ctx.batch.Erase(t.Ordinal, c.CustomerID)
 	if m.local.Pending != nil {
 		m.local.Pending.Erase(tenant, c.CustomerID)

@@ -12,6 +12,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 	"github.com/praetor-engine/praetor/internal/learn/boosted"
 	"github.com/praetor-engine/praetor/internal/learn/types"
 	"github.com/praetor-engine/praetor/internal/machine"
@@ -248,6 +249,11 @@ func (s *Registry) importLightGBM(ctx context.Context, w core.Write, in Import) 
 func (s *Registry) importExport(ctx context.Context, w core.Write, in Import) (*catalogue.Model, core.Receipt, error) {
 	if len(in.Model) == 0 || in.Model[0] != '{' {
 		return nil, core.Receipt{}, decision.Invalid("model", "must be an object, as an export gives it")
+	}
+	var lengths struct{ Versions jsontext.Length }
+	_ = json.Unmarshal(in.Model, &lengths) // errors are reported below
+	if lengths.Versions > catalogue.MaxVersions {
+		return nil, core.Receipt{}, decision.Invalid("versions", "must be at most %d, got %d", catalogue.MaxVersions, lengths.Versions)
 	}
 	var x Export
 	if err := json.Unmarshal(in.Model, &x); err != nil {

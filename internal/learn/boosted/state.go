@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 	"github.com/praetor-engine/praetor/internal/learn/encode"
 	"github.com/praetor-engine/praetor/internal/wire"
 )
@@ -38,6 +39,10 @@ type textJSON struct {
 
 // readState reads the API's modelState; problems are noted at their paths.
 func readState(raw json.RawMessage, p *decision.Problems) (state, *forest) {
+	if err := checkLengths(raw); err != nil {
+		notePlace(p, err)
+		return state{}, nil
+	}
 	o := encode.ReadObject(raw, "modelState", p)
 	var s state
 	var m *model
@@ -71,6 +76,22 @@ func readState(raw json.RawMessage, p *decision.Problems) (state, *forest) {
 	f, err := newForest(m, columns)
 	notePlace(p, err)
 	return s, f
+}
+
+// checkLengths refuses lists that are too long before their items take memory.
+func checkLengths(raw json.RawMessage) error {
+	var n struct {
+		TreeInfo       jsontext.Length `json:"tree_info"`
+		Trees, Columns jsontext.Length
+	}
+	_ = json.Unmarshal(raw, &n) // readState reports errors
+	if trees := max(n.TreeInfo, n.Trees); trees > maxTrees {
+		return problemf("", "has %d trees, want at most %d", trees, maxTrees)
+	}
+	if n.Columns > maxFeatures {
+		return problemf("columns", "must be at most %d, got %d", maxFeatures, n.Columns)
+	}
+	return nil
 }
 
 func readText(text string, p *decision.Problems) *model {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
 // xgboostModel is what scoring needs of the JSON that XGBoost's save_model writes
@@ -55,6 +56,17 @@ func (f *flag) UnmarshalJSON(raw []byte) error {
 // trees in the form of LightGBM's dump. What has no form there is refused with the way
 // round.
 func FromXGBoost(raw json.RawMessage) (json.RawMessage, error) {
+	var lengths struct {
+		Learner struct {
+			Booster struct {
+				Model struct{ Trees jsontext.Length }
+			} `json:"gradient_booster"`
+		}
+	}
+	_ = json.Unmarshal(raw, &lengths) // errors are reported below
+	if n := lengths.Learner.Booster.Model.Trees; n > maxTrees {
+		return nil, decision.Invalid("model", "has %d trees, want at most %d", n, maxTrees)
+	}
 	var x xgboostModel
 	if err := json.Unmarshal(raw, &x); err != nil {
 		return nil, decision.Invalid("model", "is not the JSON of XGBoost's save_model: %v", err)

@@ -3,6 +3,7 @@ package boosted
 import (
 	"encoding/json"
 	"math"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -65,4 +66,51 @@ func TestXGBoostIsRefusedWithTheWayRound(t *testing.T) {
 			t.Errorf("%s: %v, want a bad request with %q", c.new, err, c.want)
 		}
 	}
+}
+
+// An item of three bytes must not become a tree or a column before the list is found too long.
+func TestLongListsTakeLittleMemory(t *testing.T) {
+	list := "[" + strings.Repeat("{},", 200_000) + "{}]"
+	for _, form := range []string{
+		`{"learner":{"gradient_booster":{"model":{"trees":LIST}}}}`,
+		`{"learner":{"gradient_booster":{"model":{"trees":LIST,"trees":[]}}}}`,
+		`{"tree_info":LIST}`, `{"trees":LIST}`, `{"tree_info":[],"columns":LIST}`, `{"model":"","columns":LIST}`,
+	} {
+		raw := json.RawMessage(strings.Replace(form, "LIST", list, 1))
+		var before, after runtime.MemStats
+		var err error
+		runtime.ReadMemStats(&before)
+		if strings.Contains(form, "learner") {
+			_, err = FromXGBoost(raw)
+		} else {
+			var p decision.Problems
+			readState(raw, &p)
+			err = p.Err()
+		}
+		runtime.ReadMemStats(&after)
+		if times := int(after.TotalAlloc-before.TotalAlloc) / len(raw); err == nil || times > 3 {
+			t.Errorf("%s: took %d times its size, want a refusal and at most 3 times (error: %.80v)", form, times, err)
+		}
+	}
+}
+
+func FuzzXGBoost(f *testing.F) {
+	f.Add([]byte(`{"learner":{"feature_names":["a"],"learner_model_param":{"base_score":"0.5"},"objective":{"name":"binary:logistic"},
+"gradient_booster":{"name":"gbtree","model":{"trees":[{"left_children":[1,-1,-1],"right_children":[2,-1,-1],"split_indices":[0,0,0],
+"split_conditions":[1,0.5,-0.5],"default_left":[1,0,0],"split_type":[0,0,0],"sum_hessian":[2,1,1]}]}}}}`))
+	f.Fuzz(func(t *testing.T, raw []byte) {
+		state, err := FromXGBoost(raw)
+		if err != nil {
+			return
+		}
+		var p decision.Problems
+		if readState(state, &p); p.Err() != nil {
+			return
+		}
+		var res learn.Result
+		mustNew(t, state).Publish().Score(&learn.Request{Row: decision.Row{number("a", 1)}, Explain: true}, &res)
+		if !(res.Score >= 0 && res.Score <= 1) {
+			t.Errorf("got the score %v, want 0 to 1", res.Score)
+		}
+	})
 }

@@ -56,10 +56,22 @@ type outcomeFailure struct {
 	err   error
 }
 
+// leastOutcome is the size of a small outcome in JSON.
+const leastOutcome = len(`{"customerId":"c","outcome":"click"}`)
+
 // respondBulk records outcomes in order, each by itself: what is wrong with one
 // is an entry of the answer and does not concern the others.
 func (s *Server) respondBulk(rq *request) error {
+	backlog := s.engine.Outcomes.Backlog(rq.tenant())
+	if err := backlog.Check(); err != nil { // it may have filled while the body arrived
+		return err
+	}
+	counted := min(len(rq.body)/leastOutcome, maxOutcomes) // until the number is known
+	backlog.Add(counted)
+	defer func() { backlog.Add(-counted) }()
 	total, err := rq.bulkBody()
+	backlog.Add(total - counted)
+	counted = total
 	if err != nil {
 		return err
 	}
@@ -145,12 +157,7 @@ func (rq *request) bulkBody() (total int, err error) {
 // wrapOutcomes brings the other forms of a body, an array of outcomes and one outcome a
 // line, into the documented one: that is what collectors of events send. A line that is not
 // JSON concerns no other line: collectors send what they were given, again and again.
-func (rq *request) wrapOutcomes() (err error) {
-	if rq.ndjson {
-		if rq.body, err = rq.stream.readAll(rq.buffer[:0], rq.server.cfg.MaxBody, &rq.principal); err != nil {
-			return err
-		}
-	}
+func (rq *request) wrapOutcomes() error {
 	body := bytes.TrimSpace(rq.body)
 	if !rq.ndjson && (len(body) == 0 || body[0] != '[') {
 		return nil

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/praetor-engine/praetor/internal/admission"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
@@ -198,7 +199,7 @@ func TestUndoImport(t *testing.T) {
 // The limit counts lines that are not JSON too: each costs an error in memory.
 func TestTooManyBrokenLines(t *testing.T) {
 	rq := &request{ndjson: true, server: &Server{cfg: DefaultConfig()}}
-	rq.stream = bodyReader{r: strings.NewReader(strings.Repeat("x\n", 1<<19)), length: -1, budget: &bodyBudget{most: 1 << 30}}
+	rq.body = []byte(strings.Repeat("x\n", 1<<19))
 	_, err := rq.bulkBody()
 	if e := asError(err); e.Kind != decision.KindBadRequest || len(e.Details) != 1 || e.Details[0].Path != "outcomes" {
 		t.Errorf("got %v, want a bad request for the outcomes", err)
@@ -206,4 +207,22 @@ func TestTooManyBrokenLines(t *testing.T) {
 	if n := len(rq.outcomes.malformed); n > maxOutcomes {
 		t.Errorf("%d lines got an error, want at most %d", n, maxOutcomes)
 	}
+}
+
+// A full backlog refuses bulk requests before they are decoded, and no others.
+func TestBulkRequestsBeyondTheBacklog(t *testing.T) {
+	a := startAPI(t)
+	const bulk, one = "/api/v1/respond/bulk", `{"customerId":"c","outcome":"accept"}`
+	who, _ := a.engine.Access.Authenticate([]byte(a.service))
+	backlog := a.engine.Outcomes.Backlog(who.TenantID)
+	backlog.Add(admission.MaxBacklog - 1)
+	for range 2 { // each request gives back what it took
+		a.must(400, post, bulk, a.service, "["+one+",")
+		a.must(200, post, bulk, a.service, `{"outcomes":[`+one+"]}")
+	}
+	backlog.Add(1)
+	if r := a.must(503, post, bulk, a.service, "not JSON"); r.header.Get("Retry-After") == "" {
+		t.Error("the refusal has no Retry-After")
+	}
+	a.must(201, post, "/api/v1/respond", a.service, one)
 }

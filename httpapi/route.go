@@ -33,6 +33,9 @@ type route struct {
 	// the body of scoped routes says what they are about: the handler, or the
 	// engine, holds it against what the key is limited to.
 	scoped bool
+	// bulk: the body has many outcomes. It is read as a whole, unless the backlog of the
+	// tenant is full.
+	bulk bool
 
 	v2           bool // has the envelope of the second version
 	ofrep        bool // has that of the OpenFeature Remote Evaluation Protocol

@@ -75,7 +75,7 @@ func (s *Server) apiRoutes() []*route {
 
 		{method: post, path: "/api/v1/respond", access: recorder, class: ClassRespond, write: true, scoped: true, handle: s.respond},
 		{method: post, path: "/api/v1/capture", access: recorder, class: ClassRespond, write: true, scoped: true, handle: s.respond},
-		{method: post, path: "/api/v1/respond/bulk", access: recorder, class: ClassRespond, write: true, scoped: true, ndjson: true, handle: s.respondBulk},
+		{method: post, path: "/api/v1/respond/bulk", access: recorder, class: ClassRespond, write: true, scoped: true, ndjson: true, bulk: true, handle: s.respondBulk},
 		{method: get, path: "/api/v1/interaction-history", access: viewer, class: ClassRead, handle: s.listInteractions},
 		{method: get, path: "/api/v1/interaction-summaries", access: viewer, class: ClassRead, handle: s.listSummaries},
 		{method: remove, path: "/api/v1/imports/{id}", access: admin, class: ClassAdmin, write: true, handle: s.undoImport},

@@ -126,7 +126,11 @@ func (rq *request) admit(ctx *fasthttp.RequestCtx) error {
 	if err := rq.checkScope(); err != nil {
 		return err
 	}
-	if rq.ndjson = ndjson; ndjson {
+	if rq.ndjson = ndjson; rq.route.bulk {
+		if err := rq.server.engine.Outcomes.Backlog(rq.tenant()).Check(); err != nil {
+			return err
+		}
+	} else if ndjson {
 		return nil
 	}
 	most := rq.route.maxBody

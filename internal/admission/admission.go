@@ -79,6 +79,7 @@ func (s *Shares) Drop(tenant string) { s.tenants.Delete(tenant) }
 // Share is one tenant's.
 type Share struct {
 	Learners atomic.Int64 // models that learn from every outcome
+	Backlog  Backlog
 
 	mu      sync.Mutex
 	used    int64

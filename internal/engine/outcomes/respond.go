@@ -77,6 +77,11 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 	return dst, receipt, nil
 }
 
+// Backlog returns the count of a tenant's outcomes in bulk requests on this node.
+func (s *Outcomes) Backlog(tenant string) *admission.Backlog {
+	return &s.Machine.Shares.Of(tenant).Backlog
+}
+
 // record proposes the outcomes that have no error, in portions that other tenants need
 // not wait long for. Once some are recorded, what goes wrong is the error of the rest.
 func (s *Outcomes) record(ctx context.Context, w *core.Write, outcomes []machine.OutcomeInput, checked []machine.OutcomeResult, valid int) ([]machine.OutcomeResult, core.Receipt, error) {

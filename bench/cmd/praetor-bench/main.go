@@ -49,6 +49,7 @@ type commandLine struct {
 	Customers  customersCommand  `cmd:"" help:"Scores for customers in memory and for others, on a node that has not room for all."`
 	Models     modelsCommand     `cmd:"" help:"Many idle models: memory, scores a second, restart."`
 	Factorial  factorialCommand  `cmd:"" help:"Observations of an optimization recorded one by one, and trainings from them."`
+	Overload   overloadCommand   `cmd:"" help:"Ten times the outcomes that a node can record: goodput, memory and recovery."`
 	Crash      crashCommand      `cmd:"" help:"Kill the node during a load, restart it and count; fails on any difference."`
 	Learners   learnersCommand   `cmd:"" help:"The learners beside the libraries that specialists would use; make learners has what it needs."`
 	Cluster    clusterCommands   `cmd:"" help:"Several nodes on this machine: what faults cost, and what replication costs."`

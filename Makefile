@@ -12,6 +12,7 @@ RELEASE := v0.1.0
 VERSION ?= $(RELEASE)-dev$(shell git describe --always --dirty --exclude='*' 2>/dev/null | sed 's/^/+/')
 STATICCHECK_VERSION := v0.8.2
 DEADCODE_VERSION := v0.54.0
+GOVULNCHECK_VERSION := v1.11.0
 TOOLS := $(CURDIR)/.tools
 # LightGBM with its large models, and the libraries that praetor is held against.
 LIGHTGBM := $(TOOLS)/lightgbm
@@ -78,6 +79,13 @@ lint: $(TOOLS)/staticcheck $(TOOLS)/deadcode ## gofmt, go vet, staticcheck, func
 	$(GO) vet ./...
 	$(TOOLS)/staticcheck ./...
 	@dead=$$($(TOOLS)/deadcode -tags hashicorpmetrics -test ./...); if [ -n "$$dead" ]; then echo "$$dead"; exit 1; fi
+
+.PHONY: vulncheck
+vulncheck: $(TOOLS)/govulncheck ## look for known vulnerabilities in what the code calls; needs the internet
+	$(TOOLS)/govulncheck -tags hashicorpmetrics ./...
+
+$(TOOLS)/govulncheck:
+	GOBIN=$(TOOLS) GOFLAGS= $(GO) install golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK_VERSION)
 
 $(TOOLS)/staticcheck:
 	GOBIN=$(TOOLS) GOFLAGS= $(GO) install honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK_VERSION)

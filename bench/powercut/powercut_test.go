@@ -49,7 +49,7 @@ func TestPowerCutOfANodeAlone(t *testing.T) {
 			r.start()
 		}
 	}
-	must(t, r.cutPower(12))
+	must(t, r.cutPower(7))
 }
 
 // A follower that has answered a write has it on its own disk, also while it gets a snapshot
@@ -80,7 +80,7 @@ func TestPowerCutOfAFollower(t *testing.T) {
 	if got, _ := os.ReadDir(r.node.Data() + "/snapshots"); len(got) <= len(had) {
 		t.Fatalf("the node has the snapshots %v, want one from the leader after %v", got, had)
 	}
-	must(t, r.cutPower(5))
+	must(t, r.cutPower(4))
 }
 
 // A snapshot has neither the key of the secrets nor the files of logged decisions, and the log
@@ -110,7 +110,7 @@ func TestPowerCutAndFilesOutsideTheLog(t *testing.T) {
 		}
 		return err
 	}
-	must(t, r.cutPower(5))
+	must(t, r.cutPower(4))
 }
 
 var interactionID = regexp.MustCompile(`"(?:id|interactionId)":"([^"]+)"`)

@@ -12,6 +12,7 @@ RELEASE := v0.1.0
 VERSION ?= $(RELEASE)-dev$(shell git describe --always --dirty --exclude='*' 2>/dev/null | sed 's/^/+/')
 STATICCHECK_VERSION := v0.8.2
 DEADCODE_VERSION := v0.54.0
+GOVULNCHECK_VERSION := v1.11.0
 TOOLS := $(CURDIR)/.tools
 # LightGBM with its large models, and the libraries that praetor is held against.
 LIGHTGBM := $(TOOLS)/lightgbm
@@ -79,6 +80,13 @@ lint: $(TOOLS)/staticcheck $(TOOLS)/deadcode ## gofmt, go vet, staticcheck, func
 	$(TOOLS)/staticcheck ./...
 	@dead=$$($(TOOLS)/deadcode -tags hashicorpmetrics -test ./...); if [ -n "$$dead" ]; then echo "$$dead"; exit 1; fi
 
+.PHONY: vulncheck
+vulncheck: $(TOOLS)/govulncheck ## look for known vulnerabilities in what the code calls; needs the internet
+	$(TOOLS)/govulncheck -tags hashicorpmetrics ./...
+
+$(TOOLS)/govulncheck:
+	GOBIN=$(TOOLS) GOFLAGS= $(GO) install golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK_VERSION)
+
 $(TOOLS)/staticcheck:
 	GOBIN=$(TOOLS) GOFLAGS= $(GO) install honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK_VERSION)
 
@@ -124,6 +132,13 @@ chaos-brief: $(CHAOS)/praetor ## every fault once, shorter: about three minutes
 	@mkdir -p $(CHAOS)
 	@rm -f $(CHAOS)/brief.jsonl
 	$(GO) run ./bench/cmd/praetor-chaos run --rounds 21 --brief --report $(CHAOS)/brief.jsonl --praetor $(CHAOS)/praetor --dir $(CHAOS)
+
+.PHONY: powercut powercut-brief
+powercut: build ## start a node from what a power cut leaves after each of its system calls (see docs/reliability.md)
+	.ci/powercut
+
+powercut-brief: build ## the same for a sample of the crash points
+	.ci/powercut -brief
 
 parity: $(LIGHTGBM)/.made ## compare scores and explanations with LightGBM's on 100 000 random rows
 	PRAETOR_LIGHTGBM=$(LIGHTGBM)/large $(GO) test -count=1 -run Large -v ./internal/learn/boosted

@@ -126,7 +126,11 @@ func (rq *request) admit(ctx *fasthttp.RequestCtx) error {
 	if err := rq.checkScope(); err != nil {
 		return err
 	}
-	if rq.ndjson = ndjson; ndjson {
+	if rq.ndjson = ndjson; rq.route.bulk {
+		if err := rq.server.engine.Outcomes.Backlog(rq.tenant()).Check(); err != nil {
+			return err
+		}
+	} else if ndjson {
 		return nil
 	}
 	most := rq.route.maxBody
@@ -139,7 +143,7 @@ func (rq *request) admit(ctx *fasthttp.RequestCtx) error {
 	if t := rq.route.bodyTime; t > 0 {
 		extend(rq.conn, t, t+rq.server.cfg.WriteTimeout)
 	}
-	rq.buffer, err = rq.stream.readAll(rq.buffer[:0], most)
+	rq.buffer, err = rq.stream.readAll(rq.buffer[:0], most, &rq.principal)
 	rq.body = rq.buffer
 	return err
 }

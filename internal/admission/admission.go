@@ -79,6 +79,8 @@ func (s *Shares) Drop(tenant string) { s.tenants.Delete(tenant) }
 
 // Share is one tenant's.
 type Share struct {
+	Backlog Backlog
+
 	all, ofFamily atomic.Int64 // see SetLearners
 
 	mu      sync.Mutex

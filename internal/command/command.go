@@ -97,6 +97,9 @@ const (
 // until every member has such a build.
 const Level = 7
 
+// LevelUncount is the level from which the interactions of an erased customer are not counted.
+const LevelUncount = 7
+
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
 const LevelMoves = 7

@@ -23,7 +23,7 @@ func TestDecisionsAreNamed(t *testing.T) {
 		{model + "/score-batch", `{"rows":[{},{}]}`, `{"rows":[{"decisionId":"mine"},{}]}`},
 	}
 	for _, ask := range asks {
-		if r := a.must(200, post, ask.path, a.service, ask.body); strings.Contains(string(r.body), `"decisionId":"dec_`) != strings.HasSuffix(ask.path, "score-offer-set") {
+		if r := a.must(200, post, ask.path, a.viewer, ask.body); strings.Contains(string(r.body), `"decisionId":"dec_`) != strings.HasSuffix(ask.path, "score-offer-set") {
 			t.Errorf("%s: only a ranking names a decision that is not logged: %s", ask.path, r.body)
 		}
 	}
@@ -42,11 +42,11 @@ func TestDecisionsAreNamed(t *testing.T) {
 		t.Errorf("of its family %+v", got)
 	}
 	for _, ask := range asks {
-		r := a.must(200, post, ask.path, a.service, ask.body)
+		r := a.must(200, post, ask.path, a.viewer, ask.body)
 		if !strings.Contains(string(r.body), `"decisionId":"dec_`) {
 			t.Errorf("%s names no decision: %s", ask.path, r.body)
 		}
-		if r := a.must(200, post, ask.path, a.service, ask.named); !strings.Contains(string(r.body), `"decisionId":"mine"`) {
+		if r := a.must(200, post, ask.path, a.viewer, ask.named); !strings.Contains(string(r.body), `"decisionId":"mine"`) {
 			t.Errorf("%s does not keep the client's name: %s", ask.path, r.body)
 		}
 	}

@@ -130,7 +130,7 @@ func TestExperimentRoutes(t *testing.T) {
 			ModelID, Variant, ExperimentID string
 			Score                          *float64
 		}
-		a.must(200, post, "/api/v1/families/cards/score", a.service, fmt.Sprintf(`{"customerId":%q}`, customer)).into(t, &score)
+		a.must(200, post, "/api/v1/families/cards/score", a.viewer, fmt.Sprintf(`{"customerId":%q}`, customer)).into(t, &score)
 		if score.ModelID != as.ModelID || score.Variant != as.Variant || score.ExperimentID != x.ID || score.Score == nil {
 			t.Fatalf("the score %+v, want %+v", score, as)
 		}
@@ -138,7 +138,7 @@ func TestExperimentRoutes(t *testing.T) {
 			ModelID, Variant, ExperimentID string
 			Scores                         []struct{ OfferID string }
 		}
-		a.must(200, post, "/api/v1/families/cards/score-offer-set", a.service, fmt.Sprintf(`{"customerId":%q,"offers":[{"id":"a"},{"id":"b"}]}`, customer)).into(t, &ranking)
+		a.must(200, post, "/api/v1/families/cards/score-offer-set", a.viewer, fmt.Sprintf(`{"customerId":%q,"offers":[{"id":"a"},{"id":"b"}]}`, customer)).into(t, &ranking)
 		if ranking.ModelID != as.ModelID || ranking.Variant != as.Variant || ranking.ExperimentID != x.ID || len(ranking.Scores) != 2 {
 			t.Fatalf("the ranking %+v, want %+v", ranking, as)
 		}
@@ -146,7 +146,7 @@ func TestExperimentRoutes(t *testing.T) {
 	if variants["__champion__"] == 0 || variants["three"] == 0 {
 		t.Errorf("got the variants %v, want both", variants)
 	}
-	if r := a.must(200, post, "/api/v1/families/cards/score", a.service, `{}`); !strings.Contains(string(r.body), champion) || strings.Contains(string(r.body), "variant") {
+	if r := a.must(200, post, "/api/v1/families/cards/score", a.viewer, `{}`); !strings.Contains(string(r.body), champion) || strings.Contains(string(r.body), "variant") {
 		t.Errorf("without a customer: got %s, want the champion and no variant", r.body)
 	}
 	// A model in use.
@@ -176,7 +176,7 @@ func TestResultsByHand(t *testing.T) {
 	of := map[string][]string{}
 	for i := 0; len(of[champion]) < 100 || len(of[challenger]) < 100; i++ {
 		var s struct{ ModelID string }
-		a.must(200, post, "/api/v1/families/cards/score", a.service, fmt.Sprintf(`{"customerId":"c%d"}`, i)).into(t, &s)
+		a.must(200, post, "/api/v1/families/cards/score", a.viewer, fmt.Sprintf(`{"customerId":"c%d"}`, i)).into(t, &s)
 		of[s.ModelID] = append(of[s.ModelID], fmt.Sprint("c", i))
 	}
 	send := func(model string, named bool, outcome string, n int) {

@@ -46,8 +46,6 @@ func (s *Server) score(rq *request) (err error) {
 func (s *Server) ask(rq *request, at time.Time) {
 	req := &rq.score.request
 	req.Tenant, req.RequestID, req.At, req.Rand = rq.tenant(), rq.id, decision.TimeOf(at), rq.rng
-	// A viewer records nothing, and a decision that nobody answers would teach a refusal.
-	req.DryRun = req.DryRun || rq.principal.Role == decision.RoleViewer
 }
 
 // scoreBody reads the body of a score into the score memory.

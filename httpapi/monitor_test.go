@@ -13,15 +13,15 @@ func TestMonitoringAndAlerts(t *testing.T) {
 	id := a.create(fmt.Sprintf(scorecardBody, "card"))
 	model := "/api/v1/algorithm-models/" + id
 	var scored struct{ DecisionID string }
-	a.must(200, post, model+"/score", a.service, `{"customerId":"c1","offerId":"o1","decisionId":"d1","attributes":{}}`).into(t, &scored)
+	a.must(200, post, model+"/score", a.viewer, `{"customerId":"c1","offerId":"o1","decisionId":"d1","attributes":{}}`).into(t, &scored)
 	if scored.DecisionID != "d1" {
 		t.Errorf("a score's decisionId: got %q, want d1", scored.DecisionID)
 	}
-	a.must(200, post, model+"/score-offer-set", a.service, `{"decisionId":"d2","offers":[{"id":"o1"},{"id":"o2"}]}`).into(t, &scored)
+	a.must(200, post, model+"/score-offer-set", a.viewer, `{"decisionId":"d2","offers":[{"id":"o1"},{"id":"o2"}]}`).into(t, &scored)
 	if scored.DecisionID != "d2" {
 		t.Errorf("a ranking's decisionId: got %q, want d2", scored.DecisionID)
 	}
-	a.must(200, post, model+"/score-batch", a.service, `{"rows":[{"customerId":"c9","attributes":{}}]}`)
+	a.must(200, post, model+"/score-batch", a.viewer, `{"rows":[{"customerId":"c9","attributes":{}}]}`)
 	for i := range 120 {
 		a.must(201, post, "/api/v1/respond", a.service, fmt.Sprintf(`{"customerId":"c%d","outcome":"accept","modelId":%q}`, i, id))
 	}
@@ -92,11 +92,11 @@ func TestHealthOfABandit(t *testing.T) {
 	for i, offer := range []string{"o1", "o2", "o1"} {
 		a.must(201, post, "/api/v1/respond", a.service, fmt.Sprintf(`{"customerId":"c%d","offerId":%q,"outcome":"accept","modelId":%q}`, i, offer, id))
 	}
-	a.must(200, post, model+"/score-batch?served=true", a.service, `{"rows":[{"customerId":"c9","attributes":{}}]}`)
-	a.must(200, post, model+"/score", a.service, `{"customerId":"c9","attributes":{},"offerId":"o1"}`)
+	a.must(200, post, model+"/score-batch?served=true", a.viewer, `{"rows":[{"customerId":"c9","attributes":{}}]}`)
+	a.must(200, post, model+"/score", a.viewer, `{"customerId":"c9","attributes":{},"offerId":"o1"}`)
 	for range 120 {
-		a.must(200, post, model+"/score", a.service, `{"customerId":"c9","attributes":{}}`)
-		a.must(200, post, model+"/score-offer-set", a.service, `{"customerId":"c9","offers":[{"id":"o1"},{"id":"o2"}]}`)
+		a.must(200, post, model+"/score", a.viewer, `{"customerId":"c9","attributes":{}}`)
+		a.must(200, post, model+"/score-offer-set", a.viewer, `{"customerId":"c9","offers":[{"id":"o1"},{"id":"o2"}]}`)
 	}
 	var m struct {
 		Bandit struct {
@@ -130,8 +130,8 @@ func TestLoggedDecisionsAreJoined(t *testing.T) {
 	model := "/api/v1/algorithm-models/" + id
 	a.must(200, put, model+"/decision-log", a.admin, `{"enabled":true}`)
 	var scored struct{ DecisionID string }
-	a.must(200, post, model+"/score", a.service, `{"offerId":"o1","attributes":{}}`).into(t, &scored)
-	a.must(200, post, model+"/score", a.service, `{"customerId":"c2","offerId":"o1","attributes":{}}`)
+	a.must(200, post, model+"/score", a.viewer, `{"offerId":"o1","attributes":{}}`).into(t, &scored)
+	a.must(200, post, model+"/score", a.viewer, `{"customerId":"c2","offerId":"o1","attributes":{}}`)
 	a.must(201, post, "/api/v1/respond", a.service, fmt.Sprintf(`{"customerId":"c1","offerId":"o1","outcome":"accept","decisionId":%q}`, scored.DecisionID))
 	a.must(201, post, "/api/v1/respond", a.service, `{"customerId":"c2","offerId":"o1","outcome":"accept"}`)
 	var m struct{ Total struct{ Served, Joined int } }

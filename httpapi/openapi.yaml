@@ -4324,7 +4324,7 @@ components:
     Include: {name: include, in: query, description: what to add to the answer, schema: {type: string, enum: [modelState]}}
     Explain: {name: explain, in: query, description: whether to explain the score, schema: {type: boolean, default: true}}
     ExplainOffers: {name: explain, in: query, description: "whether to explain the score of each offer, and to name the inputs that the request does not have", schema: {type: boolean, default: false}}
-    DryRun: {name: dryRun, in: query, description: "true leaves no trace: the decision has no id, is not counted, logged or remembered, and assigns the customer to no experiment. With a viewer's key it is always true", schema: {type: boolean, default: false}}
+    DryRun: {name: dryRun, in: query, description: "true leaves no trace: the decision has no id, is not counted, logged or remembered, and assigns the customer to no experiment", schema: {type: boolean, default: false}}
     Async: {name: async, in: query, description: true answers at once with a job, schema: {type: boolean, default: false}}
     Force: {name: force, in: query, description: true deletes also what a running experiment uses, schema: {type: boolean, default: false}}
     Strict: {name: strict, in: query, description: true refuses unknown fields, schema: {type: boolean, default: false}}

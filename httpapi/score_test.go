@@ -123,22 +123,3 @@ func TestOffersWithValues(t *testing.T) {
 	}
 	a.must(200, post, rank+"?explain=true", a.viewer, `{"offers":[{"id":"a","value":null},{"id":"b","categoryId":"c"}],"channelId":"web"}`)
 }
-
-// A key for looking changes nothing: a ranking that nobody answers would teach a refusal.
-func TestAViewersScoresLeaveNoTrace(t *testing.T) {
-	a := startAPI(t, func(c *engine.Config) { c.MonitorInterval = 5 * time.Millisecond })
-	model := "/api/v1/algorithm-models/" + a.create(fmt.Sprintf(scorecardBody, "one"))
-	a.must(200, post, model+"/score?dryRun=false", a.viewer, `{"customerId":"c"}`)
-	a.must(200, post, model+"/score-batch?served=true", a.viewer, `{"rows":[{"customerId":"c"}]}`)
-	a.must(200, post, model+"/score-offer-set", a.viewer, `{"decisionId":"looked","customerId":"c","offers":[{"id":"o1"}]}`)
-	a.must(404, post, "/api/v1/respond", a.service, `{"decisionId":"looked","outcome":"accept"}`)
-	a.must(200, post, model+"/score-offer-set", a.service, `{"offers":[{"id":"o1"},{"id":"o2"},{"id":"o3"},{"id":"o4"}]}`)
-	var m struct{ Total struct{ Served int } }
-	waitFor(t, func() bool {
-		a.must(200, get, model+"/monitoring", a.viewer, "").into(t, &m)
-		return m.Total.Served >= 4
-	})
-	if m.Total.Served != 4 {
-		t.Errorf("%d scores were counted, want the 4 of the service's key", m.Total.Served)
-	}
-}

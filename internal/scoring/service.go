@@ -126,11 +126,6 @@ func (s *Service) Batch(tenant, modelID string, served bool) (Batch, error) {
 // Score scores one row like Service.Score, whatever model the request names.
 func (b *Batch) Score(ctx context.Context, req *Request, a *Answer) {
 	a.Model, a.target = b.model.Model, target{Model: b.model}
-	if req.DryRun {
-		b.service.score(ctx, req, a)
-		a.DecisionID = ""
-		return
-	}
 	b.service.answer(ctx, decisionlog.RouteBatch, b.served, req, a)
 }
 

@@ -10,25 +10,11 @@ func (n *Length) UnmarshalJSON(raw []byte) error {
 	if raw[0] != '[' {
 		return nil
 	}
-	items, depth, quoted := Length(0), 0, false
-	for i := 1; i < len(raw)-1; i++ { // the decoder has checked the syntax
-		c := raw[i]
-		if items == 0 && c > ' ' {
-			items = 1
-		}
-		switch {
-		case c == '\\':
-			i++
-		case c == '"':
-			quoted = !quoted
-		case quoted:
-		case c == '[' || c == '{':
-			depth++
-		case c == ']' || c == '}':
-			depth--
-		case c == ',' && depth == 0:
-			items++
-		}
+	var c Cursor
+	c.Reset(raw) // the decoder has checked the syntax, which is enough for Skip
+	items := Length(0)
+	for c.Open(); c.More(); c.Skip() {
+		items++
 	}
 	*n = max(*n, items)
 	return nil

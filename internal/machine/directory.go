@@ -5,10 +5,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/praetor-engine/praetor/internal/modelconfig"
-	"github.com/praetor-engine/praetor/internal/part"
-	"github.com/praetor-engine/praetor/internal/scoring"
-
 	"github.com/praetor-engine/praetor/actors"
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -16,7 +12,10 @@ import (
 	"github.com/praetor-engine/praetor/internal/evidence"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/learn/types"
+	"github.com/praetor-engine/praetor/internal/modelconfig"
 	"github.com/praetor-engine/praetor/internal/monitor"
+	"github.com/praetor-engine/praetor/internal/part"
+	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
 // Directory is what every request looks up: keys and models. Its maps are

@@ -1,9 +1,7 @@
 package machine
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/actors"
@@ -275,7 +273,6 @@ func (m *Machine) captureOptimizations(what func(*actors.Optimization) <-chan ac
 		state := what(rt.Actor)
 		all = append(all, capturedModel{rt.ID, func() <-chan actors.Captured { return state }})
 	}
-	slices.SortFunc(all, func(a, b capturedModel) int { return cmp.Compare(a.id, b.id) })
 	return all
 }
 

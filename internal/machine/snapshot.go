@@ -61,7 +61,6 @@ func (m *Machine) captureModels() []capturedModel {
 // Persist writes the snapshot. The history's checkpoint may hold more than the
 // cut and never less.
 func (c *machineCapture) Persist(w *snapshot.Writer) error {
-	slices.SortFunc(c.models, func(a, b capturedModel) int { return strings.Compare(a.id, b.id) })
 	for _, p := range c.parts {
 		form, err := p.Encode(nil)
 		if err == nil && (len(form) > 0 || !p.Later) {
@@ -105,6 +104,7 @@ func writeSection(w *snapshot.Writer, name string, write func(io.Writer) error) 
 }
 
 func writeModels(w io.Writer, models []capturedModel) error {
+	slices.SortFunc(models, func(a, b capturedModel) int { return strings.Compare(a.id, b.id) })
 	b := wire.AppendUvarint([]byte{state.ModelsVersion}, uint64(len(models)))
 	for _, m := range models {
 		b = state.AppendModel(b, m.id, <-m.state())

@@ -265,8 +265,7 @@ func (m *Machine) stopOptimizations(ctx *entryContext, tenant string) {
 	}
 }
 
-// captureOptimizations asks every optimization for its state or for a fingerprint,
-// ordered by their ids.
+// captureOptimizations asks every optimization for its state or for a fingerprint.
 func (m *Machine) captureOptimizations(what func(*actors.Optimization) <-chan actors.Captured) []capturedModel {
 	var all []capturedModel
 	for _, rt := range m.serving {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"testing"
+	"time"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -12,6 +13,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/learn/types"
 	"github.com/praetor-engine/praetor/internal/modelconfig"
 	"github.com/praetor-engine/praetor/internal/offers"
+	"github.com/praetor-engine/praetor/internal/pending"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
@@ -195,5 +197,26 @@ func TestTrainingWithSilence(t *testing.T) {
 	}
 	if truth := float64(accepted) / decisions; math.Abs(mean-truth) > 0.08 {
 		t.Errorf("after a training the model expects %.3f, want about %.3f", mean, truth)
+	}
+}
+
+// While one tenant cannot write, the silence of another is recorded once, however often it is tried.
+func TestSilenceNextToATenantThatCannotWrite(t *testing.T) {
+	n := fresh(t, quick)
+	n.decide(n.model("m", decision.ContextualBandit).ID, "C1", travel)
+	own := n.tenant
+	n.newTenant("moving")
+	n.tenant = own
+	for _, to := range []catalogue.Place{catalogue.Copying, catalogue.Leaving} {
+		if _, _, err := n.Cells.Move(n.ctx, core.Write{}, "moving", to, time.Minute); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for range 3 {
+		due, _ := n.local.pending.Due(now()+2*learn.DefaultRewardWindow, func(string, string) bool { return true })
+		due.Silent = append(due.Silent, pending.Match{ID: "d", TenantID: "moving", CustomerID: "C2"})
+		if err := n.Outcomes.ProposeSilence(n.ctx, &due); err == nil || n.count() != 1 {
+			t.Fatalf("got %v and %d interactions, want an error and 1", err, n.count())
+		}
 	}
 }

@@ -110,7 +110,7 @@ func (s *Store) Remember(d *Decision) { s.remember(d, 0, false) }
 func (s *Store) remember(d *Decision, flags byte, moved bool) {
 	u := s.usage(d.Tenant)
 	hash := hashOf(d.Tenant, d.ID)
-	if len(d.Offers) == 0 || d.Window <= 0 || !sampled(hash, s.level(u)) {
+	if len(d.Offers) == 0 || d.Window <= 0 || !sampled(hash, s.level(u)) || tooLarge(d) {
 		s.passed.Add(1)
 		return
 	}
@@ -120,6 +120,26 @@ func (s *Store) remember(d *Decision, flags byte, moved bool) {
 	s.shards[hash%shardCount].put(hash, d.Window, moved, r, u)
 	s.encode.Put(r)
 	s.remembered.Add(1)
+}
+
+// maxFeatures bounds the bytes that an outcome takes from its decision. So a small request cannot
+// name gigabytes, and the silence of maxDue decisions fits into one command.
+const maxFeatures = 48 << 10
+
+func tooLarge(d *Decision) bool {
+	offer := 0
+	for i := range d.Offers {
+		offer = max(offer, sizeOf(d.Offers[i].Attributes))
+	}
+	return sizeOf(d.Row)+offer > maxFeatures
+}
+
+// sizeOf is about the size of a row in the log, where each member of a set has its name.
+func sizeOf(row decision.Row) (size int) {
+	for i := range row {
+		size += len(row[i].Name) + len(row[i].Text) + 10
+	}
+	return size
 }
 
 // level returns the share of new decisions that are remembered, as a power of ½. It follows the

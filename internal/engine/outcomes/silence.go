@@ -1,6 +1,7 @@
 package outcomes
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -60,33 +61,55 @@ func (s *Outcomes) reportLoss(ctx context.Context, through, started decision.Tim
 	return true
 }
 
-// ProposeSilence records the silent decisions, those of each tenant by one command.
+// ProposeSilence records the silent decisions. After an error, those that were recorded are not
+// due again.
 func (s *Outcomes) ProposeSilence(ctx context.Context, due *pending.Due) error {
-	err := s.proposeNoResponses(ctx, due.Silent, func(m *pending.Match) decision.Outcome { return decision.Outcome{At: int64(m.At + due.Window)} })
-	if err == nil {
-		s.Silent.Add(uint64(len(due.Silent)))
-	}
-	return err
-}
-
-// proposeNoResponses records an outcome of type no_response for each of the decisions.
-func (s *Outcomes) proposeNoResponses(ctx context.Context, silent []pending.Match, outcomeOf func(*pending.Match) decision.Outcome) error {
-	tenants := map[string][]machine.OutcomeInput{}
-	for i := range silent {
-		m := &silent[i]
-		o := outcomeOf(m)
-		o.Type, o.DecisionID = decision.NoResponse, m.ID
-		complete(&o, m)
-		tenants[m.TenantID] = append(tenants[m.TenantID], machine.OutcomeInput{Outcome: o})
-	}
-	for id, outcomes := range tenants {
-		w := core.Write{Principal: core.Principal{TenantID: id}}
-		_, _, err := s.record(ctx, &w, outcomes, make([]machine.OutcomeResult, len(outcomes)), len(outcomes))
-		if err != nil && decision.KindOf(err) != decision.KindNotFound { // the tenant is gone
-			return err
+	errs := s.proposeNoResponses(ctx, due.Silent, func(m *pending.Match) decision.Outcome { return decision.Outcome{At: int64(m.At + due.Window)} })
+	failure := cmp.Or(errs...)
+	for i, err := range errs {
+		if err != nil {
+			continue
+		}
+		s.Silent.Add(1)
+		if m := &due.Silent[i]; failure != nil {
+			s.pending.Label(m.Tenant, m.TenantID, m.ID, m.At+due.Window, false, func(string) bool { return true })
 		}
 	}
-	return nil
+	return failure
+}
+
+// proposeNoResponses records an outcome of type no_response for each of the decisions, tenant by
+// tenant. It returns an error for each: nil unless it is worth trying again.
+func (s *Outcomes) proposeNoResponses(ctx context.Context, silent []pending.Match, outcomeOf func(*pending.Match) decision.Outcome) []error {
+	tenants := map[string][]int{}
+	for i := range silent {
+		tenants[silent[i].TenantID] = append(tenants[silent[i].TenantID], i)
+	}
+	errs := make([]error, len(silent))
+	for id, places := range tenants {
+		outcomes := make([]machine.OutcomeInput, len(places))
+		for k, i := range places {
+			o := outcomeOf(&silent[i])
+			o.Type, o.DecisionID = decision.NoResponse, silent[i].ID
+			complete(&o, &silent[i])
+			outcomes[k].Outcome = o
+		}
+		w := core.Write{Principal: core.Principal{TenantID: id}}
+		results, _, err := s.record(ctx, &w, outcomes, make([]machine.OutcomeResult, len(outcomes)), len(outcomes))
+		if decision.KindOf(err) == decision.KindTooLarge { // an older build remembered them
+			s.Log.Warn().Err(err).Str("tenant", id).Int("decisions", len(places)).Msg("the silence of very large decisions is not recorded")
+			continue
+		}
+		for k, i := range places {
+			if errs[i] = err; err == nil {
+				errs[i] = results[k].Err
+			}
+			if kind := decision.KindOf(errs[i]); kind == decision.KindNotFound || kind == decision.KindBadRequest {
+				errs[i] = nil // the tenant is gone, or the log refused it
+			}
+		}
+	}
+	return errs
 }
 
 // maxProvisional is how many silent decisions count by one request to the log.
@@ -113,17 +136,20 @@ func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
 		if len(silent) == 0 {
 			return
 		}
-		err := s.proposeNoResponses(context.WithoutCancel(ctx), silent, func(m *pending.Match) decision.Outcome {
+		errs := s.proposeNoResponses(context.WithoutCancel(ctx), silent, func(m *pending.Match) decision.Outcome {
 			return decision.Outcome{Provisional: true, At: int64(m.At)}
 		})
-		if err != nil {
-			if decision.KindOf(err) != decision.KindIndeterminate {
-				s.pending.Uncount(silent)
+		for i, err := range errs {
+			if err == nil {
+				s.Counted.Add(1)
+			} else if decision.KindOf(err) != decision.KindIndeterminate {
+				s.pending.Uncount(silent[i : i+1])
 			}
+		}
+		if err := cmp.Or(errs...); err != nil {
 			s.Log.Debug().Err(err).Int("decisions", len(silent)).Msg("the silence of decisions counts later")
 			return
 		}
-		s.Counted.Add(uint64(len(silent)))
 	}
 }
 

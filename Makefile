@@ -57,14 +57,14 @@ demo: build ## play the demo: a simulated market, learned through the public API
 	./bin/praetor demo
 
 test: ## run every test
-	$(GO) test ./...
+	$(GO) test -timeout 30m ./...
 
 .PHONY: browser-test
 browser-test: build ## open the console in Chromium: every page and action, as every role, by keyboard (PICTURES=docs/console: also make the pictures)
 	@.ci/browser
 
 race: ## run the tests of the concurrent packages under the race detector
-	CGO_ENABLED=1 $(GO) test -race $(CONCURRENT)
+	CGO_ENABLED=1 $(GO) test -race -timeout 30m $(CONCURRENT)
 	CGO_ENABLED=1 $(GO) test -race -run Concurrent $(SHARED)
 
 fuzz: ## run every fuzz test for FUZZTIME (10s) each

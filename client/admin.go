@@ -5,6 +5,8 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"strings"
+	"unicode"
 
 	"github.com/praetor-engine/praetor/api"
 )
@@ -60,12 +62,22 @@ func (c *Keys) Create(ctx context.Context, k api.NewKey, opts ...Option) (api.Ke
 // UndoImport takes back some outcomes of an import, the oldest first. An import without
 // outcomes is not found. The call is safe to repeat.
 func (c *Client) UndoImport(ctx context.Context, importID string, opts ...Option) (api.UndoneImport, error) {
-	return result[api.UndoneImport](ctx, c, call{method: http.MethodDelete, path: "/api/v1/imports/" + url.PathEscape(importID), keyed: true}, opts)
+	segment, query := freeID("importId", importID)
+	return result[api.UndoneImport](ctx, c, call{method: http.MethodDelete, path: "/api/v1/imports/" + segment, query: query, keyed: true}, opts)
 }
 
 // EraseCustomer removes everything that the engine knows of one customer.
 func (c *Client) EraseCustomer(ctx context.Context, id string, opts ...Option) error {
-	return c.do(ctx, call{method: http.MethodDelete, path: "/api/v1/customers/" + url.PathEscape(id)}, opts, nil)
+	segment, query := freeID("customerId", id)
+	return c.do(ctx, call{method: http.MethodDelete, path: "/api/v1/customers/" + segment, query: query}, opts, nil)
+}
+
+// freeID puts an id into the path, or into the query where the engine refuses it in a path.
+func freeID(parameter, id string) (segment string, query url.Values) {
+	if id == "." || id == ".." || strings.ContainsAny(id, `/\`) || strings.ContainsFunc(id, unicode.IsControl) {
+		return "-", url.Values{parameter: {id}}
+	}
+	return url.PathEscape(id), nil
 }
 
 // Revoke ends a key at once.

@@ -478,7 +478,7 @@ func TestRequests(t *testing.T) {
 		{
 			name: "erase customer", answer: noContent,
 			call:   func(c *Client) (any, error) { return nil, c.EraseCustomer(ctx, "a/b") },
-			method: "DELETE", uri: "/api/v1/customers/a%2Fb",
+			method: "DELETE", uri: "/api/v1/customers/-?customerId=a%2Fb",
 		},
 		{
 			name: "revoke key", answer: noContent,

@@ -113,11 +113,14 @@ func TestNDJSONEndsWithItsKeyAndItsModel(t *testing.T) {
 		do   func(keyID, model string)
 		want string
 	}{
-		"key revoked":   {func(keyID, _ string) { a.must(204, remove, "/api/v1/api-keys/"+keyID, a.admin, "") }, `{"index":1,"error":{"code":"UNAUTHORIZED"`},
+		"key revoked": {func(keyID, _ string) { a.must(204, remove, "/api/v1/api-keys/"+keyID, a.admin, "") }, `{"index":1,"error":{"code":"UNAUTHORIZED"`},
+		"model moved": {func(_, model string) {
+			a.must(200, put, "/api/v1/algorithm-models/"+model, a.admin, `{"family":"other"}`)
+		}, `{"index":1,"error":{"code":"FORBIDDEN"`},
 		"model deleted": {func(_, model string) { a.must(204, remove, "/api/v1/algorithm-models/"+model, a.admin, "") }, `{"index":1,"error":{"code":"NOT_FOUND"`},
 	} {
 		var k struct{ ID, Key string }
-		a.must(201, post, "/api/v1/api-keys", a.admin, `{"name":"stream","role":"viewer"}`).into(t, &k)
+		a.must(201, post, "/api/v1/api-keys", a.admin, `{"name":"stream","role":"viewer","families":["Card"]}`).into(t, &k)
 		id := a.create(fmt.Sprintf(scorecardBody, "card"+k.ID))
 		c := a.dial()
 		fmt.Fprintf(c, "POST /api/v1/algorithm-models/%s/score-batch HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nTransfer-Encoding: chunked\r\n\r\n", id, k.Key, mediaNDJSON)

@@ -70,6 +70,9 @@ func (s *Server) scoreRows(rq *request, batch *scoring.Batch, modelErr error) er
 	if modelErr != nil {
 		return modelErr
 	}
+	if len(rq.results) > maxAnswer {
+		return errAnswerTooLarge
+	}
 	dst := jsontext.AppendString(append(rq.out, `{"modelId":`...), batch.ID())
 	dst = jsontext.AppendCount(dst, "count", count)
 	dst = append(append(dst, `,"results":[`...), rq.results...)
@@ -87,7 +90,7 @@ func (rq *request) batchRows(batch *scoring.Batch, scorable bool) (count int) {
 	now := rq.server.now()
 	for rq.nextItem(maxBatchRows) {
 		rq.batchRow()
-		if scorable && !rq.failed {
+		if scorable && !rq.failed && len(rq.results) <= maxAnswer {
 			if count > 0 {
 				rq.results = append(rq.results, ',')
 			}
@@ -224,6 +227,9 @@ func (b *batchStream) gone() error {
 	b.seen = now
 	if !rq.server.engine.Access.Holds(&rq.principal) {
 		return errBadKey
+	}
+	if err := rq.checkScope(); err != nil { // the model may be in another family now
+		return err
 	}
 	_, err := rq.server.engine.ScoreBatch(rq.tenant(), rq.about, false)
 	return err

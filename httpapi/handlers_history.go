@@ -73,10 +73,28 @@ func (s *Server) listSummaries(rq *request) error {
 
 // eraseCustomer removes everything that is known of one customer.
 func (s *Server) eraseCustomer(rq *request) error {
-	return rq.replyDeleted(s.engine.Outcomes.EraseCustomer(rq.ctx, rq.write(), rq.param()))
+	id, err := rq.freeID("customerId")
+	if err != nil {
+		return err
+	}
+	return rq.replyDeleted(s.engine.Outcomes.EraseCustomer(rq.ctx, rq.write(), id))
 }
 
 // undoImport takes back the outcomes of one import.
 func (s *Server) undoImport(rq *request) error {
-	return rq.changed(s.engine.Outcomes.UndoImport(rq.ctx, rq.write(), rq.param()))
+	id, err := rq.freeID("importId")
+	if err != nil {
+		return err
+	}
+	return rq.changed(s.engine.Outcomes.UndoImport(rq.ctx, rq.write(), id))
+}
+
+// freeID returns an id that a client chose freely. A path cannot carry every text (see
+// checkTarget), so "-" there stands for a parameter of the query.
+func (rq *request) freeID(parameter string) (string, error) {
+	id, err := rq.queryText(parameter)
+	if rq.about != "-" || id == "" {
+		id = rq.param()
+	}
+	return id, err
 }

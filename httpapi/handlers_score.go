@@ -125,7 +125,9 @@ func (s *Server) rank(rq *request) (err error) {
 	if err := s.engine.Rank(rq.ctx, &rq.score.request, &rq.score.answer); err != nil {
 		return err
 	}
-	rq.out = appendRanking(rq.out, &rq.score.request, &rq.score.answer)
+	if rq.out = appendRanking(rq.out, &rq.score.request, &rq.score.answer); len(rq.out) > maxAnswer {
+		return errAnswerTooLarge
+	}
 	return nil
 }
 

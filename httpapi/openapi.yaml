@@ -1988,6 +1988,7 @@ paths:
         The audit log has the request.
       parameters:
         - {name: id, in: path, required: true, description: the `importId` that the outcomes were sent with, schema: {type: string, minLength: 1, maxLength: 255}}
+        - {name: importId, in: query, description: "the id where the path has `-` in its place: for one with a slash, a backslash or a control character, and for `.` and `..`", schema: {type: string, maxLength: 255}}
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -2021,6 +2022,7 @@ paths:
         customers stays: train them again to learn without this one. Backups, and what was exported before, are yours to erase. An unknown customer gets the same answer.
       parameters:
         - {name: id, in: path, required: true, description: the customer's id, schema: {type: string, minLength: 1, maxLength: 255}}
+        - {name: customerId, in: query, description: "the id where the path has `-` in its place: for one with a slash, a backslash or a control character, and for `.` and `..`", schema: {type: string, maxLength: 255}}
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
         - {$ref: "#/components/parameters/IdempotencyKey"}

@@ -72,7 +72,7 @@ func (s *Access) DeleteSandbox(ctx context.Context, w core.Write, id string) (co
 // EndSandboxes deletes the sandboxes that are over.
 func (s *Access) EndSandboxes(ctx context.Context, now decision.Time) {
 	for id, t := range s.Machine.Directory.Tenants() {
-		if t.SandboxOf == "" || now < t.ExpiresAt {
+		if t.SandboxOf == "" || now < t.ExpiresAt && s.TenantExists(t.SandboxOf) {
 			continue
 		}
 		if _, err := s.DeleteTenant(ctx, core.Write{}, id); err != nil {

@@ -105,7 +105,7 @@ func (s *Registry) UpdateModel(ctx context.Context, w core.Write, id string, f c
 	switch mr, err := s.modelToChange(ctx, w.Principal.TenantID, id); {
 	case err == nil:
 		old := &mr.Record().Model
-		if !w.Principal.Scope.HasFamily(catalogue.With(old, &f).Family) {
+		if !withinScope(w.Principal.Scope, old, catalogue.With(old, &f)) {
 			return nil, core.Receipt{}, core.ErrScope
 		}
 		if err := s.prepareUpdate(old, &f); err != nil {
@@ -117,6 +117,19 @@ func (s *Registry) UpdateModel(ctx context.Context, w core.Write, id string, f c
 	}
 	return core.Do[*catalogue.Model](ctx, s.Core, w.Header(command.KindUpdateModel), command.UpdateModel{
 		ID: id, Fields: f, By: w.Principal.Actor(), Demote: w.Principal.Role < decision.RoleAdmin,
+	})
+}
+
+// withinScope reports whether a key may change a model so. What a model learns from can be read
+// from it, so a limited key adds no other family to that.
+func withinScope(scope *catalogue.KeyScope, old, next *catalogue.Model) bool {
+	if scope == nil {
+		return true
+	}
+	was, _ := modelconfig.SpecOf(old)
+	is, _ := modelconfig.SpecOf(next) // what is not valid is refused later
+	return scope.HasFamily(next.Family) && !slices.ContainsFunc(is.Filter.Families, func(family string) bool {
+		return !scope.HasFamily(family) && !slices.Contains(was.Filter.Families, family)
 	})
 }
 

@@ -250,10 +250,16 @@ func (s *Registry) importExport(ctx context.Context, w core.Write, in Import) (*
 	if len(in.Model) == 0 || in.Model[0] != '{' {
 		return nil, core.Receipt{}, decision.Invalid("model", "must be an object, as an export gives it")
 	}
-	var lengths struct{ Versions jsontext.Length }
+	var lengths struct {
+		Versions jsontext.Length
+		Model    struct{ MetricsHistory jsontext.Length }
+	}
 	_ = json.Unmarshal(in.Model, &lengths) // errors are reported below
 	if lengths.Versions > catalogue.MaxVersions {
 		return nil, core.Receipt{}, decision.Invalid("versions", "must be at most %d, got %d", catalogue.MaxVersions, lengths.Versions)
+	}
+	if n := lengths.Model.MetricsHistory; n > catalogue.MaxMetricsHistory {
+		return nil, core.Receipt{}, decision.Invalid("metricsHistory", "must be at most %d, got %d", catalogue.MaxMetricsHistory, n)
 	}
 	var x Export
 	if err := json.Unmarshal(in.Model, &x); err != nil {
@@ -287,6 +293,9 @@ func (x *Export) imported(given catalogue.ModelFields) (catalogue.ImportedModel,
 	setIf(&m.Key, given.Key)
 	in := catalogue.ImportedModel{
 		Fields: catalogue.FieldsOf(m), Version: m.Version, TrainingSamples: m.TrainingSamples, LastTrainedAt: m.LastTrainedAt,
+	}
+	if m.Version > 1<<53 { // it must be able to rise
+		return in, nil, decision.Invalid("version", "must be at most 2^53, got %d", m.Version)
 	}
 	in.Fields.ModelState = x.ModelState
 	err := modelconfig.CheckCreate(&in.Fields)

@@ -129,7 +129,7 @@ var may = map[string][]string{
 	},
 	"internal/engine": {
 		"internal/durable", "actors", "cluster", "internal/engine/", "internal/catalogue", "internal/certificate", "internal/command", "internal/decision", "internal/decisionlog", "internal/endpoint", "internal/history",
-		"internal/idempotency", "internal/labels", "internal/machine", "internal/mlclient", "internal/monitor", "internal/objectstore", "internal/optimization", "internal/part", "internal/pending", "internal/scoring", "internal/vault", "internal/warehouse",
+		"internal/idempotency", "internal/labels", "internal/machine", "internal/mlclient", "internal/monitor", "internal/objectstore", "internal/optimization", "internal/part", "internal/pending", "internal/scoring", "internal/state", "internal/vault", "internal/warehouse",
 	},
 	// One call for everything that belongs to a score. It sees models as they are
 	// published, and changes none.

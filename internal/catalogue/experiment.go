@@ -248,7 +248,7 @@ func (c *Catalogue) UpdateExperiment(tenantID, id string, fields json.RawMessage
 	default:
 		t.resplit(x, old, at)
 	}
-	t.listActive()
+	c.dropInactive(t, at)
 	return &shown, nil
 }
 
@@ -425,13 +425,6 @@ func (c *Catalogue) AssignCustomers(tenantID, id string, revision uint64, hashes
 	if i >= 0 && len(fresh) > 0 {
 		x.keep(experiment.Carry(x.earlier[i].plan(), x.plan, fresh, int64(at)), at)
 	}
-}
-
-// Assigned reports whether a customer is known as assigned in an experiment. Where
-// that is not running there is nothing to know, and every customer is.
-func (c *Catalogue) Assigned(tenantID, id string, hash uint64) bool {
-	_, x, err := c.findExperiment(tenantID, id)
-	return err != nil || !x.running() || x.customers.Has(hash)
 }
 
 // Unassigned returns which of the customers are not known as assigned, and how many
@@ -637,7 +630,7 @@ func (c *Catalogue) EndExperiments(tenantID string, at decision.Time) {
 			x.Experiment = &shown
 		}
 	}
-	t.listActive()
+	c.dropInactive(t, at)
 }
 
 // ends returns why a running experiment must end, empty when it may go on.
@@ -660,16 +653,46 @@ func (t *tenant) lacks(d *experiment.Definition) bool {
 		slices.ContainsFunc(d.Challengers, func(c experiment.Challenger) bool { return t.models[c.ModelID] == nil })
 }
 
-// listActive lists the active experiments, for outcomes and for scores. Of the others nothing
-// is counted, also what waited: the silence of the same time would be missing.
-func (t *tenant) listActive() {
+// levelMatures is the level of the log from which an experiment that stops keeps the decisions
+// whose windows ended after its last outcome.
+const levelMatures = 7
+
+// dropInactive stops counting for the experiments that are not active any more, also what waited:
+// the silence of the same time would be missing.
+func (c *Catalogue) dropInactive(t *tenant, at decision.Time) {
+	if c.settings.Level < levelMatures {
+		at = 0
+	}
 	for _, x := range t.active {
 		if x.Status != experiment.StatusActive {
-			for _, counted := range x.tallies {
-				counted.Drop()
+			x.dropOpen(at)
+		}
+	}
+	t.listActive()
+}
+
+// LoseSilence notes at a time that a node lost the silence of the windows that end after through.
+// Experiments leave out all decisions that were open, as after a pause. Their early successes
+// alone would favour the variant whose customers answer sooner.
+func (c *Catalogue) LoseSilence(through, at decision.Time) {
+	for _, t := range c.tenants {
+		for _, x := range t.active {
+			if x.dropOpen(min(through, at)) {
+				x.from = at + 1000 // from the next second on
 			}
 		}
 	}
+}
+
+func (x *experimentRecord) dropOpen(at decision.Time) (dropped bool) {
+	for _, counted := range x.tallies {
+		dropped = counted.Drop(int64(at)) || dropped
+	}
+	return dropped
+}
+
+// listActive lists the active experiments, for outcomes and for scores.
+func (t *tenant) listActive() {
 	t.active = nil
 	for _, x := range t.experiments {
 		if x.Status == experiment.StatusActive {

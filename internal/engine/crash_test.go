@@ -68,3 +68,19 @@ func TestTrainingAfterACrash(t *testing.T) {
 		}
 	}
 }
+
+// Of the decisions that a crash lost, an experiment has the acceptances alone.
+func TestAnExperimentAfterACrash(t *testing.T) {
+	n := fresh(t, quick)
+	m := n.model("m", decision.ContextualBandit)
+	x := n.experiment(definition("e", "active", m.ID, 50, n.model("other", decision.ContextualBandit, "family", `"`+m.Family+`"`).ID, 50))
+	n.everyTenthAccepts(m.ID, 200, now())
+	n = n.killed(t)
+	n.Outcomes.RecordSilence(n.ctx, now())
+	n.everyTenthAccepts(m.ID, 300, now()+2000)
+	later := now() + 2*learn.DefaultRewardWindow
+	n.Outcomes.RecordSilence(n.ctx, later)
+	if v := n.resultsAt(x.ID, later).Variants[0]; v.Samples != 300 || v.Positives != 30 {
+		t.Errorf("got %d successes of %d, want 30 of the 300 decisions after the crash", v.Positives, v.Samples)
+	}
+}

@@ -23,6 +23,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/monitor"
 	"github.com/praetor-engine/praetor/internal/pending"
+	"github.com/praetor-engine/praetor/internal/state"
 )
 
 // localState is what a node has of its own. The log drives it and other nodes ask it, so it is
@@ -48,7 +49,7 @@ func openLocal(config *Config, log zerolog.Logger) (*localState, error) {
 	}
 	options := history.DefaultOptions()
 	options.Logger, options.CustomersInMemory = log, config.CustomersInMemory
-	options.Limits = machine.HistoryLimits(config.settings(""))
+	options.Limits = state.HistoryLimits(config.settings(""))
 	store, err := history.Open(filepath.Join(config.Cluster.DataDir, "history"), options)
 	if err != nil {
 		return nil, fmt.Errorf("engine: open the history: %w", err)

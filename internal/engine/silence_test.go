@@ -220,3 +220,17 @@ func TestSilenceNextToATenantThatCannotWrite(t *testing.T) {
 		}
 	}
 }
+
+func TestALateOutcomeStaysInItsFamily(t *testing.T) {
+	n := fresh(t, quick)
+	m := n.model("m", decision.ContextualBandit, "family", `"web"`)
+	other := n.model("other", decision.ThompsonBandit, "family", `"mail"`)
+	id, _ := n.decide(m.ID, "C1", travel)
+	n.Outcomes.RecordSilence(n.ctx, now()+2*learn.DefaultRewardWindow)
+	before, late := n.state(other.ID), outcome("accept", "C1", travel.ID)
+	late.DecisionID = id
+	n.record(late)
+	if got := n.state(other.ID); got != before || n.newest().Family != "web" {
+		t.Errorf("the outcome is of the family %q, and a model of another has %s, want web and %s", n.newest().Family, got, before)
+	}
+}

@@ -93,11 +93,14 @@ func (t *Tally) mature(now int64) {
 	t.open = slices.Delete(t.open, 0, over)
 }
 
-// Drop forgets the outcomes that wait: what else their decisions bring will not count.
-func (t *Tally) Drop() {
+// Drop forgets the outcomes that still wait at a time: what else their decisions bring will not
+// count. It reports whether there were any.
+func (t *Tally) Drop(now int64) (dropped bool) {
 	t.mu.Lock()
-	t.open = nil
-	t.mu.Unlock()
+	defer t.mu.Unlock()
+	t.mature(now)
+	dropped, t.open = len(t.open) > 0, nil
+	return dropped
 }
 
 // add adds n outcomes of a group, x of them positive.

@@ -3,6 +3,7 @@ package machine
 import (
 	"github.com/praetor-engine/praetor/internal/audit"
 	"github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/event"
 	"github.com/praetor-engine/praetor/internal/part"
 )
@@ -83,6 +84,8 @@ func (e *entry) Head() event.ID { return event.ID{Index: e.ctx.index, Seq: e.ctx
 func (e *entry) Events(tenant string) event.View { return e.m.Events.View(tenant) }
 
 func (e *entry) Emit(tenant string, d event.Draft) { e.m.emit(e.ctx, tenant, []event.Draft{d}) }
+
+func (e *entry) LoseSilence(through decision.Time) { e.m.Catalogue.LoseSilence(through, e.ctx.at) }
 
 func (e *entry) Record(tenant, action string, about *part.Entity, id string, do func() bool) bool {
 	of, owner := audited(about), *e.ctx.header

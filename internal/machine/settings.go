@@ -5,6 +5,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/state"
 )
 
 var settingsCommands = []declared{
@@ -24,7 +25,7 @@ const ReasonDropsTooMuch = "drops_too_much"
 
 // applySetSettings passes the replicated settings to what they govern.
 func applySetSettings(m *Machine, ctx *entryContext, _ string, c command.SetSettings) (Nothing, error) {
-	limits := HistoryLimits(c.Settings)
+	limits := state.HistoryLimits(c.Settings)
 	if c.MaxDrop > 0 {
 		if loss := max(ctx.batch.Loss(&limits), m.Catalogue.AuditLoss(&c.Settings, ctx.steady)); loss > c.MaxDrop {
 			return Nothing{}, &decision.Error{Kind: decision.KindConflict, Reason: ReasonDropsTooMuch, Msg: fmt.Sprintf(

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/praetor-engine/praetor/actors"
 	"github.com/praetor-engine/praetor/cluster"
@@ -243,16 +242,4 @@ func (m *Machine) restoreModel(rec *catalogue.ModelRecord, births map[string]act
 			Msg("the model's stored state cannot be loaded: the model is out of service until it is reset, trained or restored to an earlier version")
 	}
 	return mr, nil
-}
-
-const day = 24 * time.Hour
-
-// summariesEach is for how many offers of each customer there are summaries on average.
-const summariesEach = 4
-
-func HistoryLimits(s catalogue.Settings) history.Limits {
-	l := history.DefaultLimits()
-	l.MaxRows, l.MaxAge, l.MaxCustomers = s.MaxHistoryRows, time.Duration(s.MaxHistoryDays)*day, s.MaxSummaryCustomers
-	l.MaxSummaries = min(max(l.MaxSummaries, summariesEach*l.MaxCustomers), 1<<31)
-	return l
 }

@@ -136,6 +136,8 @@ type Machine interface {
 	// Record writes an entry into the tenant's audit log if do reports that it changed the
 	// entity, and reports the same. It is for changes that Audited cannot declare.
 	Record(tenantID, action string, e *Entity, id string, do func() (changed bool)) bool
+	// LoseSilence has experiments leave out the decisions that were open at a time, or made since.
+	LoseSilence(through decision.Time)
 }
 
 // Nothing is the answer of a command whose success says it all.

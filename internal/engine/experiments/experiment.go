@@ -200,7 +200,11 @@ func (r *Reporter) unreported(x *machine.Experiment, outcomes []machine.OutcomeI
 		if o.ModelID != "" { // counts for that model's variant
 			continue
 		}
-		if hash := x.Plan.Assign(o.CustomerID, o.At).Hash; x.Seen.Has(hash) && !m.Catalogue.Assigned(x.TenantID, x.ID, hash) {
+		hash := x.Plan.Assign(o.CustomerID, o.At).Hash
+		if !x.Seen.Has(hash) {
+			continue
+		}
+		if fresh, _ := m.Catalogue.Unassigned(x.TenantID, x.ID, []uint64{hash}); len(fresh) > 0 {
 			return true
 		}
 	}

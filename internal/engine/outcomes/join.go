@@ -48,6 +48,9 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, scope *catalogu
 		o := &outcomes[i].Outcome
 		if o.Lost() {
 			s.Lost.Add(1)
+			if o.ModelID == "" && scope == nil {
+				o.Family = s.recordedFamily(t, o)
+			}
 		}
 		if o.Family == "" && o.ModelID != "" {
 			if mr, err := s.Machine.Directory.Find(t.ID, o.ModelID); err == nil {
@@ -56,6 +59,25 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, scope *catalogu
 		}
 	}
 	return foreign
+}
+
+// recordedFamily returns the family of a decision that is not remembered any more, from its silence
+// or another outcome among the customer's newest. Without it a late outcome teaches every family.
+func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome) string {
+	const newest = 100
+	if o.CustomerID == "" {
+		return ""
+	}
+	page, err := s.Machine.History.List(t.Ordinal, history.Filter{CustomerID: o.CustomerID}, decision.InteractionID{}, newest)
+	if err != nil {
+		return ""
+	}
+	for i := range page.Rows {
+		if r := &page.Rows[i]; r.DecisionID == o.DecisionID && r.Family != "" {
+			return r.Family
+		}
+	}
+	return ""
 }
 
 // complete fills in what the outcome does not say itself.

@@ -1,5 +1,5 @@
 // Package loss has the times at which nodes lost their pending decisions. The history has the
-// answers to such decisions and not their silence, so a training must leave them out.
+// answers to such decisions and not their silence, so trainings and experiments must leave them out.
 package loss
 
 import (
@@ -83,7 +83,10 @@ func (s *List) Name() string { return "losses" }
 
 // Commands implements part.Part.
 func (s *List) Commands() []part.Command {
-	report := func(_ *part.Entry, l Loss) (part.Nothing, error) {
+	report := func(e *part.Entry, l Loss) (part.Nothing, error) {
+		if !slices.Contains(s.all, l) {
+			e.Machine.LoseSilence(l.Through)
+		}
 		s.add(l)
 		return part.Nothing{}, nil
 	}

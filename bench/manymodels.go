@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -41,21 +42,19 @@ func (o *Options) ManyModels(ctx context.Context, plan ManyModelsPlan) (_ *resul
 	if r.Machine, err = results.Describe(dir); err != nil {
 		return nil, err
 	}
-	t, err := o.startTrio(ctx, dir, plan.Nodes, append([]string{"--max-models=" + strconv.Itoa(plan.Models+len(learners()))}, siteFlags...)...)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, t.Close()) }()
-	m := &many{trio: t, options: o, report: r, count: plan.Models}
-	if m.engine, err = t.leader(ctx); err != nil {
-		return nil, err
-	}
-	for _, step := range []func(context.Context) error{m.idle, m.busy} {
-		if err := step(ctx); err != nil {
+	var clusters started
+	defer func() { err = errors.Join(err, clusters.stop()) }()
+	// The one model has nodes of its own, or it would pay for the snapshots of the others too.
+	one, all := &many{options: o, count: 1}, &many{options: o, report: r, count: plan.Models}
+	for _, m := range []*many{one, all} {
+		if err := m.start(ctx, dir, plan.Nodes, &clusters); err != nil {
 			return nil, err
 		}
 	}
-	return r, nil
+	if err := all.idle(ctx); err != nil {
+		return nil, err
+	}
+	return r, all.busy(ctx, one)
 }
 
 // many is a measurement of many models.
@@ -73,8 +72,18 @@ func (m *many) note(name, unit string, value, atMost float64) {
 	m.report.Figures = append(m.report.Figures, results.Figure{Name: name, Unit: unit, Value: results.Summarize([]float64{value}), AtMost: atMost})
 }
 
-// idle makes the models, whose arms have evidence from elsewhere, and restarts.
-func (m *many) idle(ctx context.Context) (err error) {
+// start starts nodes and makes the models, whose arms have evidence from elsewhere.
+func (m *many) start(ctx context.Context, dir string, nodes int, all *started) (err error) {
+	if dir, err = os.MkdirTemp(dir, ""); err != nil {
+		return fmt.Errorf("bench: %w", err)
+	}
+	if m.trio, err = m.options.startTrio(ctx, dir, nodes, append([]string{"--max-models=" + strconv.Itoa(m.count+len(learners()))}, siteFlags...)...); err != nil {
+		return err
+	}
+	*all = append(*all, m.Close)
+	if m.engine, err = m.leader(ctx); err != nil {
+		return err
+	}
 	if m.empty, err = m.engine.live(ctx); err != nil {
 		return err
 	}
@@ -87,11 +96,12 @@ func (m *many) idle(ctx context.Context) (err error) {
 		body := fmt.Appendf(nil, `{"key":"bandit-%d","name":"bandit-%[1]d","modelType":"thompson_bandit","status":"active","config":{"bootstrap":{%s}}}`, i, strings.Join(arms, ","))
 		load.Requests = append(load.Requests, generator.PrepareRequest("/api/v1/algorithm-models", m.key, body))
 	}
-	run, err := load.Once(ctx, time.Hour)
-	if err != nil {
-		return err
-	}
-	m.note("creation", "models/s", run.Rate(), 0)
+	_, err = load.Once(ctx, time.Hour)
+	return err
+}
+
+// idle measures what the models cost before any request.
+func (m *many) idle(ctx context.Context) error {
 	if err := m.restartAll(ctx, "kill -9 right after the creation, to ready"); err != nil {
 		return err
 	}
@@ -128,10 +138,10 @@ func (m *many) memory(ctx context.Context, name string, atMost float64) error {
 }
 
 // busy holds requests to all models against requests to one.
-func (m *many) busy(ctx context.Context) error {
+func (m *many) busy(ctx context.Context, single *many) error {
 	for _, kind := range []traffic{{name: "score?explain=false", unit: "scores"}, {name: "score-offer-set", unit: "decisions with outcomes", dial: dialLate}} {
-		one, errOne := m.variant(kind, 1)
-		all, errAll := m.variant(kind, m.count)
+		one, errOne := single.variant(kind)
+		all, errAll := m.variant(kind)
 		if err := errors.Join(errOne, errAll); err != nil {
 			return err
 		}
@@ -150,8 +160,8 @@ func (m *many) busy(ctx context.Context) error {
 	return err
 }
 
-// variant sends requests to so many models in turn. The name of their kind is their route.
-func (m *many) variant(kind traffic, models int) (*variant, error) {
+// variant sends requests to the models in turn. The name of their kind is their route.
+func (m *many) variant(kind traffic) (*variant, error) {
 	kind.conns, kind.each = scoreConns, 1
 	kind.requests = func(s *site) ([][]byte, error) {
 		requests, err := posts(s.model("KEY", kind.name), s.Key, max(m.count, scoreRequests), func(customer string, row map[string]any) any {
@@ -161,9 +171,9 @@ func (m *many) variant(kind traffic, models int) (*variant, error) {
 			return api.ScoreRequest{Attributes: row}
 		})
 		for i := range requests {
-			requests[i] = bytes.Replace(requests[i], []byte("KEY"), fmt.Appendf(nil, "bandit-%d", i%models), 1)
+			requests[i] = bytes.Replace(requests[i], []byte("KEY"), fmt.Appendf(nil, "bandit-%d", i%m.count), 1)
 		}
 		return requests, err
 	}
-	return kind.variant(&site{Engine: m.engine, pids: m.pids()}, fmt.Sprintf("%s, %d of the models", kind.unit, models))
+	return kind.variant(&site{Engine: m.engine, pids: m.pids()}, fmt.Sprintf("%s, models: %d", kind.unit, m.count))
 }

@@ -68,7 +68,7 @@ func (m *moments) add(x, weight float64) {
 	x = min(max(x, -largest), largest)
 	m.seen = encode.Finite(m.seen + weight)
 	d := x - m.mean
-	m.mean += float64(d * (weight / m.seen))
+	m.mean = min(max(m.mean+float64(d*(weight/m.seen)), -largest), largest) // rounding may pass x
 	// Never negative but by rounding, after a weight that outweighs all others.
 	m.m2 = encode.Finite(m.m2 + max(float64(float64(weight*d)*(x-m.mean)), 0))
 }

@@ -25,7 +25,7 @@ type Load struct {
 	// Dial opens a connection; nil: HTTP.
 	Dial func(addr string) (Client, error)
 
-	sent atomic.Int64
+	sent uint32 // changed atomically; a Load that does not run may be copied
 }
 
 // Client is one connection, for one goroutine. The body of an answer is valid until
@@ -168,7 +168,7 @@ func (l *Load) drive(ctx context.Context, c Client, next func() (time.Time, bool
 		if !ok {
 			return nil
 		}
-		status, body, err := c.Do(l.Requests[(l.sent.Add(1)-1)%int64(len(l.Requests))])
+		status, body, err := c.Do(l.Requests[(atomic.AddUint32(&l.sent, 1)-1)%uint32(len(l.Requests))])
 		if err != nil {
 			return err
 		}

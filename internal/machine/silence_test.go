@@ -40,6 +40,6 @@ func TestSilentFamilies(t *testing.T) {
 	check("it is deleted", "cards", false)
 	l.apply(encode(t, command.KindDeleteTenant, "", command.DeleteTenant{ID: "t1"}))
 	if families.Any() {
-		t.Errorf("there are silent families without models: %v", families.models)
+		t.Errorf("there are silent families without models: %v", families)
 	}
 }

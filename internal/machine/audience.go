@@ -82,6 +82,7 @@ func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outc
 	if m.local.Pending == nil || o.Type == decision.NoResponse {
 		return
 	}
+	m.survey(t) // now, and not under the lock of Label, which rankings need
 	m.local.Pending.Label(t.Ordinal, t.ID, o.DecisionID, ctx.at, o.Class == decision.Positive, func(family string) bool {
 		for mr := range m.audience(t, family) {
 			if mr.spec.LearnsSilence(family) && !mr.spec.Labelled(o) {

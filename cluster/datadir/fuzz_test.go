@@ -1,6 +1,9 @@
 package datadir
 
 import (
+	"bytes"
+	"os"
+	"path/filepath"
 	"reflect"
 	"testing"
 )
@@ -26,6 +29,20 @@ func FuzzMembership(f *testing.F) {
 		}
 		if got, _, err := decodeMembership(form); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("got %v, %v, want %v", got, err, want)
+		}
+	})
+}
+
+func FuzzHighWater(f *testing.F) {
+	f.Add(encodeHighWater(0))
+	f.Add(encodeHighWater(1 << 63))
+	dir := f.TempDir()
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if err := os.WriteFile(filepath.Join(dir, HighWaterName), b, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if h, err := openHighWater(dir); err == nil && !bytes.Equal(encodeHighWater(h.Index()), b) {
+			t.Errorf("%q was read as %d", b, h.Index())
 		}
 	})
 }

@@ -1,6 +1,8 @@
 package logstore
 
 import (
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"io/fs"
 	"strings"
@@ -8,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+	"go.etcd.io/bbolt"
 )
 
 func TestStableValuesAreChecked(t *testing.T) {
@@ -79,4 +82,30 @@ func must(t testing.TB, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// Whatever is in the place of a record is that record or damage.
+func FuzzRecord(f *testing.F) {
+	dir := f.TempDir()
+	want := raft.Log{Index: 1, Term: 2, Type: raft.LogNoop, Data: []byte("abc")}
+	key := binary.BigEndian.AppendUint64(nil, want.Index)
+	logs, err := Open(dir, false)
+	must(f, err)
+	must(f, errors.Join(logs.StoreLog(&want), logs.Close()))
+	update := func(t testing.TB, change func(*bbolt.Bucket) error) {
+		db, err := bbolt.Open(logs.Path, 0o600, &bbolt.Options{NoSync: true})
+		must(t, err)
+		must(t, errors.Join(db.Update(func(tx *bbolt.Tx) error { return change(tx.Bucket([]byte("logs"))) }), db.Close()))
+	}
+	update(f, func(b *bbolt.Bucket) error { f.Add(bytes.Clone(b.Get(key))); return nil })
+	f.Fuzz(func(t *testing.T, record []byte) {
+		update(t, func(b *bbolt.Bucket) error { return b.Put(key, record) })
+		logs, err := Open(dir, true)
+		must(t, err)
+		defer logs.Close()
+		var got raft.Log
+		if err := logs.Read(want.Index, &got); err == nil && (got.Term != want.Term || got.Type != want.Type || !bytes.Equal(got.Data, want.Data)) {
+			t.Errorf("Read() = %+v, want %+v or an error", got, want)
+		}
+	})
 }

@@ -22,18 +22,19 @@ var may = map[string][]string{
 	"internal/hash":     {}, // every package may use it
 	"internal/intern":   {},
 	// What a request and the calls that it causes have in common.
-	"internal/trace":       {},
-	"internal/testenv":     {}, // for tests
-	"internal/certificate": {}, // both listeners have certificates from files
-	"internal/jsontext":    {"internal/decision"},
-	"internal/durable":     {},
-	"internal/stored":      {"internal/intern", "internal/jsontext"},
-	"internal/learn":       {"internal/decision", "internal/wire"},
-	"internal/learn/":      {"internal/decision", "internal/intern", "internal/jsontext", "internal/wire", "internal/learn", "internal/learn/"},
-	"internal/catalogue":   {"internal/audit", "internal/decision", "internal/experiment", "internal/stored", "internal/wire"},
-	"internal/command":     {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/offers", "internal/optimization", "internal/stored", "internal/wire"},
-	"internal/history":     {"internal/command", "internal/decision", "internal/summaries", "internal/wire"},
-	"internal/summaries":   {"internal/decision", "internal/wire"},
+	"internal/trace":        {},
+	"internal/testenv":      {}, // for tests
+	"internal/certificate":  {}, // both listeners have certificates from files
+	"internal/jsontext":     {"internal/decision"},
+	"internal/durable":      {},
+	"internal/parquetcheck": {},
+	"internal/stored":       {"internal/intern", "internal/jsontext"},
+	"internal/learn":        {"internal/decision", "internal/wire"},
+	"internal/learn/":       {"internal/decision", "internal/intern", "internal/jsontext", "internal/wire", "internal/learn", "internal/learn/"},
+	"internal/catalogue":    {"internal/audit", "internal/decision", "internal/experiment", "internal/stored", "internal/wire"},
+	"internal/command":      {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/offers", "internal/optimization", "internal/stored", "internal/wire"},
+	"internal/history":      {"internal/command", "internal/decision", "internal/summaries", "internal/wire"},
+	"internal/summaries":    {"internal/decision", "internal/wire"},
 	// The decisions of this node that wait for their outcomes.
 	"internal/labels":    {"internal/decision", "internal/wire"},
 	"internal/offers":    {"internal/decision", "internal/learn", "internal/wire"},
@@ -47,10 +48,10 @@ var may = map[string][]string{
 	"internal/audit":       {"internal/decision", "internal/stored", "internal/wire"},
 	"internal/event":       {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/wire"},
 	"internal/idempotency": {"internal/decision", "internal/stored", "internal/wire"},
-	"internal/decisionlog": {"internal/durable", "internal/decision", "internal/jsontext"},
+	"internal/decisionlog": {"internal/parquetcheck", "internal/durable", "internal/decision", "internal/jsontext"},
 	"internal/historyfile": {},
 	// The files of the lake.
-	"internal/lakefile": {"internal/decision", "internal/decisionlog", "internal/jsontext", "internal/objectstore"},
+	"internal/lakefile": {"internal/parquetcheck", "internal/decision", "internal/decisionlog", "internal/jsontext", "internal/objectstore"},
 	// The rows of a training, made from the lake where they are needed.
 	"internal/lakerows": {"internal/decision", "internal/lakefile", "internal/learn", "internal/learn/boosted", "internal/mlclient", "internal/objectstore"},
 	// Estimates of other policies from logged decisions.
@@ -64,7 +65,7 @@ var may = map[string][]string{
 	"internal/vault":               {},
 	"internal/objectstore":         {"internal/durable"}, // directories and buckets
 	"internal/objectstore/":        {},
-	"internal/warehouse/":          {"internal/attribution", "internal/decision", "internal/endpoint", "internal/warehouse"},
+	"internal/warehouse/":          {"internal/parquetcheck", "internal/attribution", "internal/decision", "internal/endpoint", "internal/warehouse"},
 	"internal/optimization":        {"internal/attribution", "internal/decision", "internal/factorial", "internal/factorial/posterior", "internal/stored", "internal/wire"},
 	"internal/warehouse":           {"internal/attribution", "internal/decision", "internal/factorial"},
 	"snapshot":                     {"internal/decision"},
@@ -200,7 +201,7 @@ var alone = []struct {
 	{"github.com/cockroachdb/pebble", "the storage library is behind packages history and summaries; bench fills a node with it", []string{"internal/history", "internal/summaries", "bench/customers"}},
 	{"github.com/valyala/fasthttp", "the HTTP library is behind package httpapi; bench compares with it", []string{"httpapi", "bench", "bench/"}},
 	{"github.com/jackc/pgx", "databases are behind package postgres", []string{"internal/warehouse/postgres", "internal/warehouse/postgres/"}},
-	{"github.com/parquet-go/parquet-go", "the library panics on files that are not what they claim to be; who reads them recovers", []string{"internal/decisionlog", "internal/historyfile", "internal/lakefile", "internal/warehouse/files"}},
+	{"github.com/parquet-go/parquet-go", "the library panics on files that are not what they claim to be; who reads them recovers", []string{"internal/decisionlog", "internal/historyfile", "internal/lakefile", "internal/parquetcheck", "internal/warehouse/files"}},
 	{"github.com/modelcontextprotocol/go-sdk", "the tools for assistants are a command", []string{"cmd/praetor", "internal/assistant"}},
 	{"github.com/minio/minio-go", "buckets are behind package objectstore", []string{"internal/objectstore"}},
 	{"github.com/robfig/cron", "schedules are the business of package modelconfig", []string{"internal/modelconfig"}},

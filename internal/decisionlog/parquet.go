@@ -12,6 +12,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/jsontext"
+	"github.com/praetor-engine/praetor/internal/parquetcheck"
 )
 
 // parquetRow is a record of either type in a Parquet file: an optional column is
@@ -168,7 +169,7 @@ func readParquet(in io.ReaderAt, size int64, f func(*Record) error) (read Read, 
 			err = fmt.Errorf("this is no Parquet file of decisions: %v", p)
 		}
 	}()
-	file, err := parquet.OpenFile(in, size)
+	file, err := parquetcheck.OpenAll(in, size)
 	if err != nil {
 		return read, err
 	}

@@ -3,11 +3,14 @@ package history
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/summaries"
 )
@@ -102,4 +105,28 @@ func TestMoveToAnotherStore(t *testing.T) {
 	if state, err := to.State(5, "m", 1); err != nil || string(state) != "state" {
 		t.Errorf("State() = %q, %v", state, err)
 	}
+}
+
+// An entry from another cluster is taken or refused. It never stops the store.
+func FuzzImport(f *testing.F) {
+	s := openStore(f, testOptions())
+	index := uint64(1)
+	b := s.Begin(index, 1)
+	o := benchOutcome(rand.New(rand.NewPCG(1, 2)), 1)
+	b.Record(1, &o, command.AppendOutcome(nil, &o), false)
+	b.PutState(1, "model", 1, []byte("state"))
+	if err := errors.Join(b.Commit(), s.Entries(f.Context(), 1, 0, false, func(key, value []byte) error {
+		f.Add(string(key), string(value))
+		return nil
+	})); err != nil {
+		f.Fatal(err)
+	}
+	f.Fuzz(func(t *testing.T, key, value string) {
+		index++
+		b := s.Begin(index, 1)
+		_ = b.Import(2, key, value)
+		if err := b.Commit(); err != nil {
+			t.Fatal(err)
+		}
+	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/objectstore"
+	"github.com/praetor-engine/praetor/internal/parquetcheck"
 )
 
 // The tables. A table has a folder, in that one for each tenant, and in that one for each day.
@@ -109,8 +110,11 @@ func open(ctx context.Context, store objectstore.Store, f *File, whole bool) (fi
 	if err != nil {
 		return nil, nil, errors.Join(err, closeFile())
 	}
-	// What is not needed is not fetched.
-	file, err = parquet.OpenFile(at, size, parquet.SkipPageIndex(true))
+	if whole {
+		file, err = parquetcheck.OpenAll(at, size)
+	} else {
+		file, err = parquetcheck.Open(at, size, parquet.SkipBloomFilters(false))
+	}
 	if err != nil {
 		return nil, nil, errors.Join(fmt.Errorf("%s: %w", f.Name, err), closeFile())
 	}

@@ -1,8 +1,12 @@
 package lakefile
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
 	"testing"
 	"unsafe"
 
@@ -164,4 +168,42 @@ func BenchmarkScan(b *testing.B) {
 		}
 	}
 	b.ReportMetric(100_000*float64(b.N)/b.Elapsed().Seconds(), "rows/s")
+}
+
+// Others can write into a lake. A file of theirs must not end the process.
+func FuzzScan(f *testing.F) {
+	dir := f.TempDir()
+	store, err := objectstore.Open(dir)
+	if err != nil {
+		f.Fatal(err)
+	}
+	r, err := Measure(f.Context(), generated(3), "t", 0, 3, DefaultLimits())
+	if err != nil {
+		f.Fatal(err)
+	}
+	files, err := r.Write(f.Context(), store, generated(3), nil)
+	if err != nil {
+		f.Fatal(err)
+	}
+	path := filepath.Join(dir, files[0].Name)
+	whole, err := os.ReadFile(path)
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(uint16(4), []byte{0xff})
+	f.Add(uint16(len(whole)-8), []byte{0xff, 0xff, 0xff, 0x7f})
+	f.Fuzz(func(t *testing.T, at uint16, damage []byte) {
+		b := bytes.Clone(whole)
+		copy(b[int(at)%len(b):], damage)
+		if err := os.WriteFile(path, b, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_ = Scan(t.Context(), store, files, func(*decision.Outcome) error { return nil })
+		runtime.ReadMemStats(&after)
+		if got := (after.TotalAlloc - before.TotalAlloc) >> 20; got > 512 {
+			t.Errorf("a file of %d bytes took %d MiB", len(b), got)
+		}
+	})
 }

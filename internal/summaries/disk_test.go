@@ -1,6 +1,7 @@
 package summaries
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
 
@@ -94,4 +95,33 @@ func TestCopyIsOfOneMoment(t *testing.T) {
 	if customers, _, onDisk := tn.Counts(); customers != 29 || onDisk != 28 || tn.disk.removed != nil {
 		t.Errorf("%d customers, %d on disk, want 29 and 28", customers, onDisk)
 	}
+}
+
+// A score reads a customer's record without a panic, whatever it holds.
+func FuzzRecordOnDisk(f *testing.F) {
+	tn, ids := onDisk(f), neighbours(2)
+	tn.disk.opts.Fail = func(err error) error { return err }
+	for _, id := range ids {
+		tn.Record(contact(id, "loan", 1), false, &unlimited)
+		tn.Record(contact(id, "card", 2), false, &unlimited)
+	}
+	var r Reader
+	if r.Open(tn, ids[0]); !r.onDisk {
+		f.Fatal("the first customer is in memory")
+	}
+	key := r.key
+	f.Add(bytes.Clone(r.record))
+	f.Fuzz(func(t *testing.T, record []byte) {
+		if !tn.disk.put(key, record) {
+			t.Fatal("the record was not written")
+		}
+		if _, err := r.read(); err != nil {
+			return
+		}
+		for _, o := range r.offers {
+			if o.OfferID != "loan" && o.OfferID != "card" {
+				t.Errorf("got the offer %q, which nobody had", o.OfferID)
+			}
+		}
+	})
 }

@@ -247,3 +247,13 @@ func TestCollectorsEnvironment(t *testing.T) {
 		})
 	}
 }
+
+// The id of a trace goes into the log: it has hexadecimal digits alone.
+func FuzzParent(f *testing.F) {
+	f.Add("00-0123456789abcdef0123456789abcdef-0123456789abcdef-01", "shop=1,bank=2")
+	f.Fuzz(func(t *testing.T, parent, state string) {
+		if id := ID(Parent(t.Context(), parent, state)); strings.Trim(id, "0123456789abcdef") != "" || !strings.Contains(parent, id) {
+			t.Errorf("ID() of %q = %q", parent, id)
+		}
+	})
+}

@@ -1,6 +1,8 @@
 package loss
 
 import (
+	"encoding/json"
+	"errors"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -32,4 +34,26 @@ func TestWhatALossHas(t *testing.T) {
 	if got := to.Of("other"); len(got) > 0 {
 		t.Errorf("another tenant has %v, want no loss", got)
 	}
+}
+
+// What was restored can be used, and captured again.
+func FuzzRestore(f *testing.F) {
+	seed, err := json.Marshal([]Loss{{TenantID: "a"}, {TenantID: "b"}})
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(string(seed))
+	f.Fuzz(func(t *testing.T, form string) {
+		p := New()
+		if p.Restore(form) != nil {
+			return
+		}
+		p.Publish()
+		New().Adopt(p, "b")
+		p.DropTenant("a")
+		again, err := p.Capture()()
+		if err := errors.Join(err, New().Restore(string(again))); err != nil {
+			t.Error(err)
+		}
+	})
 }

@@ -2,7 +2,6 @@ package files
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,7 +15,6 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/compress"
-	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/praetor-engine/praetor/internal/attribution"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -245,21 +243,6 @@ func TestParquetBomb(t *testing.T) {
 		if took := after.TotalAlloc - before.TotalAlloc; took > maxPage/4 {
 			t.Errorf("%s: %d bytes took %d bytes of memory", codec, b.Len(), took)
 		}
-	}
-	// A page that says it is small.
-	var packed bytes.Buffer
-	z := gzip.NewWriter(&packed)
-	if _, err := z.Write(make([]byte, 1<<20)); err != nil {
-		t.Fatal(err)
-	}
-	if err := z.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := checkExpansion(format.Gzip, bytes.NewReader(packed.Bytes()), 1000); !errors.Is(err, errPageSize) {
-		t.Errorf("got %v, want the lie found", err)
-	}
-	if err := checkExpansion(format.Gzip, bytes.NewReader(packed.Bytes()), 1<<20); err != nil {
-		t.Errorf("got %v for a page that is what it says", err)
 	}
 }
 

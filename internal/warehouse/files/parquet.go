@@ -1,7 +1,6 @@
 package files
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +9,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
 
+	"github.com/praetor-engine/praetor/internal/parquetcheck"
 	"github.com/praetor-engine/praetor/internal/warehouse"
 )
 
@@ -42,14 +42,8 @@ type column struct {
 	text    []byte
 }
 
-// maxFooter bounds the description of a file.
-const maxFooter = 64 << 20
-
 func newParquet(r io.ReaderAt, size int64, what string) (table, error) {
-	if err := checkFooter(r, size, what); err != nil {
-		return nil, err
-	}
-	f, err := parquet.OpenFile(r, size, &parquet.FileConfig{SkipPageIndex: true, SkipBloomFilters: true, ReadBufferSize: 64 << 10})
+	f, err := parquetcheck.Open(r, size, parquet.ReadBufferSize(64<<10))
 	if err != nil {
 		return nil, damaged(what, err)
 	}
@@ -71,20 +65,15 @@ func damaged(what string, err error) error {
 	return warehouse.Fault(warehouse.ReasonData, err, "%s is no whole Parquet file", what)
 }
 
-// checkFooter refuses a file whose end announces a description longer than the
-// file or than is sensible, before memory is taken for it.
-func checkFooter(r io.ReaderAt, size int64, what string) error {
-	var tail [8]byte
-	const frame = 4 + 4 + 4 // magic bytes at both ends, the description's length
-	if size < frame {
-		return damaged(what, errors.New("too short"))
-	}
-	if _, err := r.ReadAt(tail[:], size-int64(len(tail))); err != nil {
-		return damaged(what, err)
-	}
-	n := int64(binary.LittleEndian.Uint32(tail[:]))
-	if string(tail[4:]) != "PAR1" || n > size-frame || n > maxFooter {
-		return damaged(what, fmt.Errorf("tail %x", tail))
+// maxPage bounds a page, uncompressed. Writers make pages of about a megabyte.
+const maxPage = 64 << 20
+
+func (t *parquetTable) checkPages(m *format.ColumnMetaData, name string) error {
+	switch err := parquetcheck.Pages(t.source, m, maxPage); {
+	case errors.Is(err, parquetcheck.ErrLimit):
+		return warehouse.Fault(warehouse.ReasonLimit, nil, "%s, column %.80q: %v", t.what, name, err)
+	case err != nil:
+		return damaged(t.what, fmt.Errorf("column %.80q: %w", name, err))
 	}
 	return nil
 }

@@ -1,0 +1,18 @@
+package engine
+
+import (
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/engine/cells"
+)
+
+// No question of another node ends this one.
+func FuzzQuestions(f *testing.F) {
+	n := fresh(f)
+	for _, what := range []string{"job", "cancel", "training", "jobs"} {
+		f.Add([]byte(`{"what":"` + what + `","tenant":"t1","job":"j","model":"m","before":1,"limit":2}`))
+	}
+	f.Add([]byte{cells.AskMoving, 255, 2, 't', '1'})
+	f.Add([]byte{cells.AskTake, 1, 2, 't', '1'})
+	f.Fuzz(func(t *testing.T, question []byte) { _, _ = n.local.answer(t.Context(), question) })
+}

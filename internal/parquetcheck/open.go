@@ -1,0 +1,91 @@
+// Package parquetcheck refuses Parquet files that claim more than they have. The library that reads
+// them allocates what a file says, and a process that is out of memory cannot recover.
+package parquetcheck
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+)
+
+// maxFooter bounds the description of a file.
+const maxFooter = 64 << 20
+
+// Open checks the description at the end of a file and opens it, without its indexes and Bloom
+// filters. Whoever reads a column calls Pages first.
+func Open(r io.ReaderAt, size int64, options ...parquet.FileOption) (*parquet.File, error) {
+	var tail [8]byte
+	const frame = 4 + 4 + 4 // magic bytes at both ends, the description's length
+	if size < frame {
+		return nil, errors.New("too short")
+	}
+	end := size - int64(len(tail))
+	if n, err := r.ReadAt(tail[:], end); n < len(tail) {
+		return nil, err
+	}
+	n := int64(binary.LittleEndian.Uint32(tail[:]))
+	if string(tail[4:]) != "PAR1" || n > size-frame || n > maxFooter {
+		return nil, fmt.Errorf("tail %x", tail)
+	}
+	footer := make([]byte, n)
+	if _, err := r.ReadAt(footer, end-n); err != nil {
+		return nil, err
+	}
+	if _, err := structSize(footer); err != nil {
+		return nil, err
+	}
+	if err := checkSchema(footer); err != nil {
+		return nil, err
+	}
+	return parquet.OpenFile(r, size, append([]parquet.FileOption{parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true)}, options...)...)
+}
+
+// maxOwnPage bounds a page of the files that praetor writes. Their rows may be large.
+const maxOwnPage = 1 << 30
+
+// OpenAll opens a file that praetor wrote, to read every column.
+func OpenAll(r io.ReaderAt, size int64) (*parquet.File, error) {
+	file, err := Open(r, size)
+	if err != nil {
+		return nil, err
+	}
+	for _, group := range file.Metadata().RowGroups {
+		for i := range group.Columns {
+			if err := Pages(r, &group.Columns[i].MetaData, maxOwnPage); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return file, nil
+}
+
+// checkSchema refuses groups of more columns than there are, and groups that are nested too deeply.
+func checkSchema(footer []byte) error {
+	var m struct {
+		Schema []struct {
+			Children int32 `thrift:"5,optional"`
+		} `thrift:"2,required"`
+	}
+	if err := thrift.NewDecoder(new(thrift.CompactProtocol).NewReader(bytes.NewReader(footer))).Decode(&m); err != nil {
+		return err
+	}
+	var missing []int32 // children of each open group
+	for _, column := range m.Schema {
+		if int(column.Children) > len(m.Schema) || len(missing) > maxDepth {
+			return errClaim
+		}
+		missing = append(missing, column.Children)
+		for len(missing) > 0 && missing[len(missing)-1] <= 0 {
+			missing = missing[:len(missing)-1]
+		}
+		if len(missing) > 0 {
+			missing[len(missing)-1]--
+		}
+	}
+	return nil
+}

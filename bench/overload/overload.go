@@ -20,6 +20,7 @@ import (
 type Plan struct {
 	For     time.Duration `default:"5m" placeholder:"D" help:"How long the overload lasts (${default})."`
 	Times   float64       `default:"10" placeholder:"N" help:"Load that is offered, as a multiple of the capacity (${default})."`
+	Rows    int64         `default:"20000000" placeholder:"N" help:"Interactions that the history holds; it is filled first (${default})."`
 	Clients int           `default:"1000" placeholder:"N" help:"Connections that offer it (${default})."`
 }
 
@@ -46,8 +47,8 @@ type measurement struct {
 // Run measures a node on loopback, which a command serves with its data below dir. Each
 // measurement of the capacity takes the time given.
 func Run(ctx context.Context, command []string, dir string, plan Plan, capacity time.Duration, progress io.Writer) (_ *results.Report, err error) {
-	if plan.For < time.Second || plan.Times < 1 || plan.Clients < 1 {
-		return nil, fmt.Errorf("overload: --for must be at least 1s, --times and --clients at least 1, got %+v", plan)
+	if plan.For < time.Second || plan.Times < 1 || plan.Clients < 1 || plan.Rows < 1 {
+		return nil, fmt.Errorf("overload: --for must be at least 1s, --times, --rows and --clients at least 1, got %+v", plan)
 	}
 	if dir, err = os.MkdirTemp(dir, "praetor-overload-"); err != nil {
 		return nil, err
@@ -57,7 +58,7 @@ func Run(ctx context.Context, command []string, dir string, plan Plan, capacity 
 	if err != nil {
 		return nil, err
 	}
-	c, err := nodes.New(nodes.Config{Command: command, Flags: []string{"--log-level=error"}, Dir: dir, Places: make([]nodes.Place, 1)})
+	c, err := nodes.New(nodes.Config{Command: command, Flags: []string{"--log-level=error", fmt.Sprint("--max-history-rows=", plan.Rows)}, Dir: dir, Places: make([]nodes.Place, 1)})
 	if err != nil {
 		return nil, err
 	}
@@ -80,8 +81,14 @@ func measure(ctx context.Context, n *nodes.Node, plan Plan, d time.Duration, pro
 	if err != nil {
 		return nil, err
 	}
-	if _, err := load.Closed(ctx, d/2); err != nil { // warm-up
-		return nil, err
+	// An empty history has nothing to compact or to drop. Its capacity does not last, with overload or without.
+	for rows := int64(0); rows < plan.Rows+plan.Rows/4; {
+		run, err := load.Closed(ctx, d/2)
+		if err != nil {
+			return nil, err
+		}
+		rows += run.Units
+		_, _ = fmt.Fprintf(progress, "filling the history: %d outcomes, %.0f a second\n", rows, run.Rate())
 	}
 	before, err := load.Closed(ctx, d)
 	if err != nil {

@@ -22,8 +22,8 @@ const (
 func (m *measurement) report(plan Plan) *results.Report {
 	r := &results.Report{
 		Name: "overload: more outcomes than a node can record",
-		Method: fmt.Sprintf("bulk requests of %d outcomes, three models learn; capacity: %d connections in a closed loop; then %g times that is due for %v over %d connections; recovered: at the end of the first second with %g of the capacity and no refusal",
-			bulkSize, capacityConns, plan.Times, plan.For, plan.Clients, leastGoodput),
+		Method: fmt.Sprintf("bulk requests of %d outcomes, three models learn, a full history of %d; capacity: %d connections in a closed loop; then %g times that is due for %v over %d connections; recovered: at the end of the first second with %g of the capacity and no refusal",
+			bulkSize, plan.Rows, capacityConns, plan.Times, plan.For, plan.Clients, leastGoodput),
 	}
 	figure := func(name, unit string, v float64, met bool, target string) {
 		r.Figures = append(r.Figures, results.Figure{Name: name, Unit: unit, Value: results.Summarize([]float64{v})})

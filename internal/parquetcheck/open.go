@@ -54,14 +54,23 @@ func OpenAll(r io.ReaderAt, size int64) (*parquet.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, group := range file.Metadata().RowGroups {
-		for i := range group.Columns {
-			if err := Pages(r, &group.Columns[i].MetaData, maxOwnPage); err != nil {
-				return nil, err
+	return file, checkColumns(r, file, file.Root())
+}
+
+func checkColumns(r io.ReaderAt, file *parquet.File, c *parquet.Column) error {
+	if c.Leaf() {
+		for _, group := range file.Metadata().RowGroups {
+			if err := Pages(r, c, &group.Columns[c.Index()].MetaData, maxOwnPage); err != nil {
+				return err
 			}
 		}
 	}
-	return file, nil
+	for _, child := range c.Columns() {
+		if err := checkColumns(r, file, child); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkSchema refuses groups of more columns than there are, and groups that are nested too deeply.

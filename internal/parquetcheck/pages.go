@@ -1,7 +1,7 @@
 package parquetcheck
 
 import (
-	"bufio"
+	"bytes"
 	"compress/gzip"
 	"encoding/binary"
 	"errors"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/andybalholm/brotli"
 	"github.com/klauspost/compress/zstd"
+	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
 	"github.com/parquet-go/parquet-go/format"
 )
@@ -28,10 +29,13 @@ var errPageSize = errors.New("a page is not as large as it says")
 // Pages reads the pages of a column in a row group and refuses what would take
 // more memory than maxPage. The library takes memory for what a page says of itself,
 // and for whatever it expands to: 390 KB can be 380 MB. So each is expanded once here,
-// into nothing.
-func Pages(file io.ReaderAt, m *format.ColumnMetaData, maxPage int64) error {
+// within that bound.
+func Pages(file io.ReaderAt, column *parquet.Column, m *format.ColumnMetaData, maxPage int64) error {
+	if c := column.Compression(); c == nil || c.CompressionCodec() != m.Codec { // the library uses the first for all
+		return errors.New("the row groups have different codecs")
+	}
 	start := m.DataPageOffset
-	if d := m.DictionaryPageOffset; d > 0 && d < start {
+	if d := m.DictionaryPageOffset; d != 0 {
 		start = d
 	}
 	chunk := io.NewSectionReader(file, start, m.TotalCompressedSize)
@@ -45,78 +49,94 @@ func Pages(file io.ReaderAt, m *format.ColumnMetaData, maxPage int64) error {
 			return errPageSize
 		}
 		values := max(h.DataPageHeader.V.NumValues, h.DataPageHeaderV2.V.NumValues, h.DictionaryPageHeader.V.NumValues)
+		if t := column.Type(); t.Kind() == parquet.FixedLenByteArray {
+			size = max(size, int64(values)*int64(t.Length()))
+		}
 		if size > maxPage || values > maxValues {
 			return fmt.Errorf("%w: has a page of %d bytes and %d values, want at most %d and %d; write smaller pages", ErrLimit, size, values, maxPage, maxValues)
 		}
-		body := io.NewSectionReader(chunk, at+n, packed)
-		at += n + packed
-		codec := m.Codec
-		if h.DataPageHeaderV2.Valid { // its levels are never compressed
-			v2 := &h.DataPageHeaderV2.V
-			levels := int64(v2.DefinitionLevelsByteLength) + int64(v2.RepetitionLevelsByteLength)
-			if levels < 0 || levels > size {
-				return errPageSize
-			}
-			if _, err := io.CopyN(io.Discard, body, levels); err != nil {
-				return err
-			}
-			size -= levels
-			if v2.IsCompressed.Valid && !v2.IsCompressed.V {
-				codec = format.Uncompressed
-			}
-		}
-		if err := checkExpansion(codec, body, size); err != nil {
+		if err := checkPage(column, m.Codec, &h, io.NewSectionReader(chunk, at+n, packed), maxPage); err != nil {
 			return err
 		}
+		at += n + packed
 	}
 	return nil
 }
 
-// checkExpansion expands a page and fails when that does not have size bytes.
-func checkExpansion(codec format.CompressionCodec, body io.Reader, size int64) error {
-	var expanded io.Reader
-	switch codec {
-	case format.Snappy: // it begins with its length, which the library allocates
-		first := bufio.NewReaderSize(body, 16)
-		n, err := binary.ReadUvarint(first)
-		if err == io.EOF && size == 0 {
-			return nil
-		}
-		if err == nil && n > uint64(size) {
-			err = errPageSize
-		}
+func checkPage(column *parquet.Column, codec format.CompressionCodec, h *format.PageHeader, body io.Reader, maxPage int64) error {
+	packed, err := io.ReadAll(body)
+	if err != nil {
 		return err
-	case format.Gzip:
-		z, err := gzip.NewReader(body)
-		if err == io.EOF && size == 0 {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		expanded = z
-	case format.Zstd:
-		z, err := zstd.NewReader(body, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
-		if err != nil {
-			return err
-		}
-		defer z.Close()
-		expanded = z
-	case format.Brotli:
-		expanded = brotli.NewReader(body)
-	case format.Uncompressed:
-		return nil
-	default: // for LZ4 the library doubles its memory until the page fits, which a damaged one never does
-		return fmt.Errorf("the codec %s is not one that is read", codec)
 	}
-	n, err := io.CopyN(io.Discard, expanded, size+1)
-	switch {
-	case err != nil && err != io.EOF:
-		return err
-	case n != size:
+	if len(packed) < int(h.CompressedPageSize) {
 		return errPageSize
 	}
+	w, size := walker{rest: packed}, int64(h.UncompressedPageSize)
+	v1, v2 := &h.DataPageHeader.V, &h.DataPageHeaderV2.V
+	if h.Type == format.DataPageV2 { // its levels are never compressed
+		w.runs(uint64(v2.RepetitionLevelsByteLength), column.MaxRepetitionLevel())
+		w.runs(uint64(v2.DefinitionLevelsByteLength), column.MaxDefinitionLevel())
+		if w.failed || v2.NumNulls < 0 {
+			return errClaim
+		}
+		size -= int64(len(packed) - len(w.rest))
+		if v2.IsCompressed.Valid && !v2.IsCompressed.V {
+			codec = format.Uncompressed
+		}
+	}
+	if w.rest, err = expand(codec, w.rest, size); err != nil {
+		return err
+	}
+	switch h.Type {
+	case format.DataPage:
+		w.levels(v1.RepetitionLevelEncoding, column.MaxRepetitionLevel())
+		w.levels(v1.DefinitionLevelEncoding, column.MaxDefinitionLevel())
+		w.values(column, v1.Encoding, maxPage)
+	case format.DataPageV2:
+		w.values(column, v2.Encoding, maxPage)
+	case format.DictionaryPage:
+		if e := h.DictionaryPageHeader.V.Encoding; e != format.Plain && e != format.PlainDictionary {
+			w.fail()
+		}
+	}
+	if w.failed {
+		return errClaim
+	}
 	return nil
+}
+
+// expand expands a page and fails when that does not have size bytes.
+func expand(codec format.CompressionCodec, packed []byte, size int64) (page []byte, err error) {
+	if codec == format.Uncompressed || len(packed) == 0 && size == 0 {
+		return packed, nil
+	}
+	var r io.Reader = bytes.NewReader(packed)
+	switch codec {
+	case format.Snappy: // it begins with its length
+		if n, _ := binary.Uvarint(packed); size < 0 || n != uint64(size) {
+			return nil, errPageSize
+		}
+		return parquet.Snappy.Decode(nil, packed)
+	case format.Gzip:
+		if r, err = gzip.NewReader(r); err != nil {
+			return nil, err
+		}
+	case format.Zstd:
+		z, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
+		if err != nil {
+			return nil, err
+		}
+		defer z.Close()
+		r = z
+	case format.Brotli:
+		r = brotli.NewReader(r)
+	default: // for LZ4 the library doubles its memory until the page fits, which a damaged one never does
+		return nil, fmt.Errorf("the codec %s is not one that is read", codec)
+	}
+	if page, err = io.ReadAll(io.LimitReader(r, size+1)); err == nil && int64(len(page)) != size {
+		return nil, errPageSize
+	}
+	return page, err
 }
 
 // readHeader returns the description of a page, and its length.

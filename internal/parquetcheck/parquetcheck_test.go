@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -21,10 +22,10 @@ func TestAPageThatSaysItIsSmall(t *testing.T) {
 	if err := z.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := checkExpansion(format.Gzip, bytes.NewReader(packed.Bytes()), 1000); !errors.Is(err, errPageSize) {
+	if _, err := expand(format.Gzip, packed.Bytes(), 1000); !errors.Is(err, errPageSize) {
 		t.Errorf("got %v, want the lie found", err)
 	}
-	if err := checkExpansion(format.Gzip, bytes.NewReader(packed.Bytes()), 1<<20); err != nil {
+	if _, err := expand(format.Gzip, packed.Bytes(), 1<<20); err != nil {
 		t.Errorf("got %v for a page that is what it says", err)
 	}
 }
@@ -56,6 +57,58 @@ func TestFootersThatClaimTooMuch(t *testing.T) {
 		r := withFooter(footer)
 		if _, err := Open(r, r.Size()); !errors.Is(err, errClaim) {
 			t.Errorf("%s: got %v, want it refused", name, err)
+		}
+	}
+}
+
+// everyEncoding returns a file whose pages are not compressed.
+func everyEncoding(t testing.TB, version int) []byte {
+	type row struct {
+		Flag    bool
+		Number  int64  `parquet:",delta"`
+		Name    string `parquet:",delta"`
+		Text    string `parquet:",optional"`
+		Segment string `parquet:",dict"`
+		List    []int32
+	}
+	rows := make([]row, 150)
+	for i := range rows {
+		rows[i] = row{i%3 == 0, int64(i * i), fmt.Sprint("customer-", i), "ab"[:i%3], "abc"[i/50:], make([]int32, i%2)}
+	}
+	var b bytes.Buffer
+	if err := parquet.Write(&b, rows, parquet.DataPageVersion(version)); err != nil {
+		t.Fatal(err)
+	}
+	return b.Bytes()
+}
+
+func TestValuesThatClaimTooMuch(t *testing.T) {
+	const billion = "\x80\x80\x80\x80\x04"
+	repeated, err := parquet.DeltaByteArray.EncodeByteArray(nil, make([]byte, 3000), []uint32{0, 1000, 2000, 3000})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for version := 1; version <= 2; version++ {
+		b := everyEncoding(t, version)
+		file, err := OpenAll(bytes.NewReader(b), int64(len(b)))
+		if err != nil {
+			t.Fatalf("a whole file with pages of version %d: %v", version, err)
+		}
+		for _, tc := range []struct {
+			encoding format.Encoding
+			values   string
+		}{
+			{format.RLE, "\x06\x00\x00\x00" + billion + "\x01"},
+			{format.RLEDictionary, "\x01" + billion + "\x01"},
+			{format.DeltaBinaryPacked, "\x80\x01\x04" + billion + "\x00"},
+			{format.DeltaByteArray, "\x80\x01\x04\x01\x00" + "\x80\x01\x04" + billion + "\x00"},
+			{format.DeltaByteArray, string(repeated)},
+		} {
+			h := format.PageHeader{Type: []format.PageType{1: format.DataPage, 2: format.DataPageV2}[version]}
+			h.DataPageHeader.V.Encoding, h.DataPageHeaderV2.V.Encoding = tc.encoding, tc.encoding
+			if err := checkPage(file.Root().Column("Flag"), format.Uncompressed, &h, strings.NewReader(tc.values), 1500); !errors.Is(err, errClaim) {
+				t.Errorf("%s, version %d: got %v, want it refused", tc.encoding, version, err)
+			}
 		}
 	}
 }

@@ -26,7 +26,7 @@ const (
 	maxStructs = 1 << 20
 )
 
-var errClaim = errors.New("a description claims more than it has, or than is permitted")
+var errClaim = errors.New("the file claims more than it has, or than is permitted")
 
 // structSize returns the length of the struct that b begins with. Every list and string in it is
 // as long as it says.
@@ -38,6 +38,7 @@ func structSize(b []byte) (int, error) {
 	return len(b) - len(w.rest), nil
 }
 
+// walker goes through bytes. After a failure it has none left.
 type walker struct {
 	rest    []byte
 	structs uint64
@@ -46,18 +47,19 @@ type walker struct {
 
 func (w *walker) fail() { w.rest, w.failed = nil, true }
 
-func (w *walker) skip(n uint64) {
+func (w *walker) take(n uint64) (b []byte) {
 	if n > uint64(len(w.rest)) {
 		w.fail()
-		return
+		return nil
 	}
-	w.rest = w.rest[n:]
+	b, w.rest = w.rest[:n], w.rest[n:]
+	return b
 }
 
 // head reads the byte that begins a field or a list: a small number and a type.
 func (w *walker) head() (n uint64, kind byte) {
-	b := w.rest
-	if w.skip(1); w.failed {
+	b := w.take(1)
+	if w.failed {
 		return 0, 0
 	}
 	return uint64(b[0] >> 4), b[0] & 15
@@ -79,13 +81,13 @@ func (w *walker) value(kind byte, depth int) {
 	}
 	switch kind {
 	case typeTrue, typeFalse, typeByte:
-		w.skip(1)
+		w.take(1)
 	case typeInt16, typeInt32, typeInt64:
 		w.number()
 	case typeDouble:
-		w.skip(8)
+		w.take(8)
 	case typeBytes:
-		w.skip(w.number())
+		w.take(w.number())
 	case typeList:
 		w.items(depth + 1)
 	case typeStruct:

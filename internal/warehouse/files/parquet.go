@@ -68,8 +68,9 @@ func damaged(what string, err error) error {
 // maxPage bounds a page, uncompressed. Writers make pages of about a megabyte.
 const maxPage = 64 << 20
 
-func (t *parquetTable) checkPages(m *format.ColumnMetaData, name string) error {
-	switch err := parquetcheck.Pages(t.source, m, maxPage); {
+func (t *parquetTable) checkPages(c *column, group int) error {
+	name, m := c.name, &t.file.Metadata().RowGroups[group].Columns[c.leaf].MetaData
+	switch err := parquetcheck.Pages(t.source, t.leaves[c.cell], m, maxPage); {
 	case errors.Is(err, parquetcheck.ErrLimit):
 		return warehouse.Fault(warehouse.ReasonLimit, nil, "%s, column %.80q: %v", t.what, name, err)
 	case err != nil:
@@ -160,7 +161,7 @@ func (t *parquetTable) open(group int) error {
 	chunks := g.ColumnChunks()
 	for _, c := range t.read {
 		c.close()
-		if err := t.checkPages(&t.file.Metadata().RowGroups[group].Columns[c.leaf].MetaData, c.name); err != nil {
+		if err := t.checkPages(c, group); err != nil {
 			return err
 		}
 		c.pages = chunks[c.leaf].Pages()

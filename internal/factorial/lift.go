@@ -33,16 +33,41 @@ type Lift struct {
 // (G. Casella, R. L. Berger, Statistical Inference, 5.5.4). The interval is
 // L ± 1.96·se, p that of z = L/se.
 func MeasureLift(treated, holdout Arm, numeric bool) Lift {
-	l := Lift{HoldoutUsers: holdout.Users, TreatedUsers: treated.Users}
-	if treated.Users == 0 || holdout.Users == 0 || !(holdout.Sum > 0) {
+	return StratifiedLift([]Stratum{{treated, holdout}}, numeric)
+}
+
+// Stratum has visitors who all had the same chance to be held out.
+type Stratum struct{ Treated, Holdout Arm }
+
+// StratifiedLift is MeasureLift with m and h as weighted means over strata. Both sides have the
+// same weights, n_m·n_h/(n_m + n_h), which gives the Mantel-Haenszel ratio (S. Greenland, J. M.
+// Robins, Biometrics 41, 1985). A stratum with one side only has no weight.
+func StratifiedLift(strata []Stratum, numeric bool) (l Lift) {
+	var weights, m, h, vm, vh float64
+	var treated, holdout uint64 // who are compared
+	for i := range strata {
+		weights += strata[i].weight()
+	}
+	for _, s := range strata {
+		l.TreatedUsers += s.Treated.Users
+		l.HoldoutUsers += s.Holdout.Users
+		if s.weight() == 0 {
+			continue
+		}
+		treated, holdout = treated+s.Treated.Users, holdout+s.Holdout.Users
+		w := s.weight() / weights
+		mean, variance := s.Treated.mean(numeric)
+		m, vm = m+w*mean, vm+w*w*variance
+		mean, variance = s.Holdout.mean(numeric)
+		h, vh = h+w*mean, vh+w*w*variance
+	}
+	if !(h > 0) {
 		return l
 	}
-	m, vm := treated.mean(numeric)
-	h, vh := holdout.mean(numeric)
 	l.Known = true
 	l.Percent = 100 * (m - h) / h
 	l.SE = 100 * math.Sqrt(vm/(h*h)+m*m*vh/(h*h*h*h))
-	if min(treated.Users, holdout.Users) < MinLiftUsers || !(l.SE > 0) {
+	if min(treated, holdout) < MinLiftUsers || !(l.SE > 0) {
 		return l
 	}
 	const z = 1.96 // as experimenters write it; the quantile is 1.959964
@@ -50,6 +75,11 @@ func MeasureLift(treated, holdout Arm, numeric bool) Lift {
 	l.Lower, l.Upper = l.Percent-z*l.SE, l.Percent+z*l.SE
 	l.P = math.Erfc(math.Abs(l.Percent/l.SE) / math.Sqrt2)
 	return l
+}
+
+func (s *Stratum) weight() float64 {
+	m, h := float64(s.Treated.Users), float64(s.Holdout.Users)
+	return m * h / max(m+h, 1)
 }
 
 // mean returns the mean of a visitor's value and that mean's variance.

@@ -42,6 +42,7 @@ type OptimizationBirth struct {
 type RecordEvents struct {
 	Index   uint64
 	At      int64 // Unix milliseconds
+	Periods attribution.Periods
 	Events  []optimization.Event
 	Pending *Pending
 }
@@ -218,6 +219,7 @@ func (a *optimizationActor) Receive(ctx actor.Context) {
 
 func (a *optimizationActor) record(msg *RecordEvents) {
 	a.learned.CountDays(msg.At)
+	a.learned.SetPeriods(msg.Periods, msg.At)
 	for i := range msg.Events {
 		e := &msg.Events[i]
 		became := a.learned.Record(e, msg.At)

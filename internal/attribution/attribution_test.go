@@ -54,9 +54,9 @@ func streams(events []event) (exposures *list[Exposure], rewards *list[Reward]) 
 	return exposures, rewards
 }
 
-func batch(t testing.TB, rules Rules, now int64, events []event) *Table {
+func batch(t testing.TB, rules Rules, now int64, events []event, periods ...Period) *Table {
 	t.Helper()
-	table, err := Batch(rules, now, first(streams(events)), second(streams(events)))
+	table, err := Batch(rules, periods, now, first(streams(events)), second(streams(events)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +224,12 @@ func TestIncrementalEqualsBatch(t *testing.T) {
 		if rapid.Bool().Draw(rt, "by day") {
 			tracker.CountDays(now)
 		}
+		var periods Periods
 		for _, e := range events {
+			if rapid.IntRange(0, 9).Draw(rt, "another holdout") == 9 {
+				periods = periods.Changed(20, float64(rapid.IntRange(0, 2).Draw(rt, "percent")), now)
+				tracker.SetPeriods(periods, now)
+			}
 			now += rapid.Int64Range(0, 3).Draw(rt, "passes")
 			if e.exposure != nil {
 				tracker.Expose(e.visitor, *e.exposure, now)
@@ -240,9 +245,12 @@ func TestIncrementalEqualsBatch(t *testing.T) {
 			}
 		}
 		now += rapid.Int64Range(0, 20).Draw(rt, "at last")
-		want := batch(t, rules, now, events)
+		want := batch(t, rules, now, events, periods...)
 		if got := tracker.Table(now); string(got.Append(nil)) != string(want.Append(nil)) || !slices.Equal(got.Observed(), want.Observed()) {
 			rt.Fatalf("tracker %+v %+v, batch %+v %+v", got.Observed(), got.visitors, want.Observed(), want.visitors)
+		}
+		if got := tracker.Table(now); got.Lift() != want.Lift() || !slices.Equal(got.Weighted(), want.Weighted()) {
+			rt.Fatalf("tracker %+v %+v, batch %+v %+v", got.Lift(), got.Weighted(), want.Lift(), want.Weighted())
 		}
 		observed, young := naive(rules, now, events)
 		if len(observed) != len(want.cells) || young != want.Immature() {
@@ -316,13 +324,13 @@ func TestVisitors(t *testing.T) {
 func TestBatchRefuses(t *testing.T) {
 	broken := errors.New("broken")
 	rewards := &list[Reward]{}
-	if _, err := Batch(Rules{}, 0, &list[Exposure]{visitors: []string{"b", "a"}, events: make([]Exposure, 2)}, rewards); err == nil || !strings.Contains(err.Error(), `"a" comes after "b"`) {
+	if _, err := Batch(Rules{}, nil, 0, &list[Exposure]{visitors: []string{"b", "a"}, events: make([]Exposure, 2)}, rewards); err == nil || !strings.Contains(err.Error(), `"a" comes after "b"`) {
 		t.Errorf("out of order: %v", err)
 	}
-	if _, err := Batch(Rules{}, 0, &list[Exposure]{visitors: []string{"a"}, events: make([]Exposure, 1), err: broken}, rewards); !errors.Is(err, broken) {
+	if _, err := Batch(Rules{}, nil, 0, &list[Exposure]{visitors: []string{"a"}, events: make([]Exposure, 1), err: broken}, rewards); !errors.Is(err, broken) {
 		t.Errorf("got %v, want the stream's error", err)
 	}
-	if _, err := Batch(Rules{}, 0, &list[Exposure]{visitors: []string{"b"}, events: make([]Exposure, 1)}, &list[Reward]{visitors: []string{"a"}, events: make([]Reward, 1), err: broken}); !errors.Is(err, broken) {
+	if _, err := Batch(Rules{}, nil, 0, &list[Exposure]{visitors: []string{"b"}, events: make([]Exposure, 1)}, &list[Reward]{visitors: []string{"a"}, events: make([]Reward, 1), err: broken}); !errors.Is(err, broken) {
 		t.Errorf("got %v, want the stream's error", err)
 	}
 }
@@ -430,6 +438,8 @@ func FuzzDecodeTracker(f *testing.F) {
 	f.Add(string(t.Append(nil)))
 	t.CountDays(1)
 	f.Add(string(t.Append(nil)))
+	t.SetPeriods(Periods{{0, 50}, {90, 5}}, 1)
+	f.Add(string(t.Append(nil)))
 	f.Add(string(NewTracker(t.rules).Append(nil)))
 	f.Fuzz(func(t *testing.T, s string) {
 		got, err := DecodeTracker(Rules{Window: 50, Numeric: true}, s)
@@ -499,7 +509,7 @@ func BenchmarkBatch(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		e, r := *exposures, *rewards
-		if _, err := Batch(Rules{Window: 1000}, n+2000, &e, &r); err != nil {
+		if _, err := Batch(Rules{Window: 1000}, nil, n+2000, &e, &r); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -14,8 +14,9 @@ type Stream[E any] interface {
 // Batch counts what two streams say as of a time. It holds the events of one visitor
 // at a time; memory and errors of the streams apart, its cost is n·log n of each. A
 // stream that fails or is out of order fails it.
-func Batch(rules Rules, now int64, exposures Stream[Exposure], rewards Stream[Reward]) (*Table, error) {
+func Batch(rules Rules, periods Periods, now int64, exposures Stream[Exposure], rewards Stream[Reward]) (*Table, error) {
 	t := NewTable(rules)
+	t.now, t.strata = now, strata{periods, make([][2]counts, len(periods))}
 	var w workspace
 	e, r := group[Exposure]{stream: exposures, name: "exposures"}, group[Reward]{stream: rewards, name: "rewards"}
 	if err := e.next(); err != nil {
@@ -34,7 +35,7 @@ func Batch(rules Rules, now int64, exposures Stream[Exposure], rewards Stream[Re
 		if !r.done && r.visitor == e.visitor {
 			gains = r.events
 		}
-		w.count(t, e.events, gains, now)
+		w.count(t, e.events, gains)
 		if err := e.next(); err != nil {
 			return nil, err
 		}
@@ -95,46 +96,33 @@ func (g *group[E]) read() error {
 
 // workspace is what counting one visitor after the other uses again.
 type workspace struct {
-	hits    []uint32
-	amounts []Amount
+	touches []touch
 	seen    map[uint64]bool
 }
 
 // count counts one visitor.
-func (w *workspace) count(t *Table, exposures []Exposure, rewards []Reward, now int64) {
+func (w *workspace) count(t *Table, exposures []Exposure, rewards []Reward) {
 	exposures = unique(w, exposures, func(e *Exposure) uint64 { return e.Key })
 	rewards = unique(w, rewards, func(r *Reward) uint64 { return r.Key })
 	slices.SortFunc(exposures, func(a, b Exposure) int { return a.compare(&b) })
 	slices.SortFunc(rewards, func(a, b Reward) int { return a.compare(&b) })
 	w.credit(t, exposures, rewards)
-	var totals [2]total
-	for i := range exposures {
-		e := &exposures[i]
-		if now-e.At < t.rules.Window {
-			t.await(e, now)
-		}
-		value := t.rules.value(w.hits[i], w.amounts[i])
-		t.give(e, value)
-		t.visits.add(e, value)
-		s := &totals[side(e.Holdout)]
-		s.exposures++
-		s.hits += uint64(w.hits[i])
-		s.amount += w.amounts[i]
+	j := Journey{touches: w.touches, gains: rewards}
+	for i := range j.touches {
+		j.put(t, &j.touches[i])
 	}
-	t.visits.next()
-	for i := range totals {
-		if s := &totals[i]; s.exposures > 0 {
-			t.visitors[i].give(s.value(&t.rules))
-		}
-	}
+	j.enter(t)
+	t.survey(&j)
 }
 
-// credit fills hits and amounts by exposure, and counts the delays; both kinds of
+// credit fills the touches, and counts the delays; both kinds of
 // events ascend.
 func (w *workspace) credit(t *Table, exposures []Exposure, rewards []Reward) {
 	rules := &t.rules
-	w.hits = append(w.hits[:0], make([]uint32, len(exposures))...)
-	w.amounts = append(w.amounts[:0], make([]Amount, len(exposures))...)
+	w.touches = w.touches[:0]
+	for _, e := range exposures {
+		w.touches = append(w.touches, touch{Exposure: e})
+	}
 	first, after := 0, 0 // exposures from at−window on, exposures after at
 	for i := range rewards {
 		at := rewards[i].At
@@ -151,11 +139,11 @@ func (w *workspace) credit(t *Table, exposures []Exposure, rewards []Reward) {
 		if rules.First {
 			to = first
 		}
-		if rules.Numeric || w.hits[to] == 0 {
+		if rules.Numeric || w.touches[to].hits == 0 {
 			t.delays[binOf(at-exposures[to].At)]++
 		}
-		w.hits[to]++
-		w.amounts[to] += rewards[i].Value
+		w.touches[to].hits++
+		w.touches[to].amount += rewards[i].Value
 	}
 }
 

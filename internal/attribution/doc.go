@@ -15,6 +15,10 @@
 // learn from successes alone. Events with the idempotency key of an earlier one of their
 // visitor and kind do not count.
 //
+// Rewards with the time of their upload have no such delays (uploads.go). Rates change with
+// time, so variants are compared within slots of time (slots.go), and the treated with the
+// held out within periods of one holdout share (periods.go).
+//
 // # Two ways, one result
 //
 // Batch takes all events, visitor by visitor, as a warehouse gives them. A Tracker, or

@@ -112,7 +112,10 @@ func (j *Journey) put(t *Table, x *touch) {
 	if x.first > 0 {
 		t.delays[x.first-1]++
 	}
-	s := &j.totals[side(x.Holdout)]
+	j.totals[side(x.Holdout)].add(x)
+}
+
+func (s *total) add(x *touch) {
 	s.exposures++
 	s.hits += uint64(x.hits)
 	s.amount += x.amount
@@ -127,10 +130,13 @@ func (j *Journey) leave(t *Table) {
 	}
 }
 
-func (j *Journey) enter(t *Table) {
-	for i := range j.totals {
-		if s := &j.totals[i]; s.exposures > 0 {
-			t.visitors[i].give(s.value(&t.rules))
+func (j *Journey) enter(t *Table) { giveVisitor(&t.visitors, &t.rules, &j.totals) }
+
+// giveVisitor counts a visitor on each side on which it has exposures.
+func giveVisitor(sides *[2]counts, rules *Rules, totals *[2]total) {
+	for i := range totals {
+		if s := &totals[i]; s.exposures > 0 {
+			sides[i].give(s.value(rules))
 		}
 	}
 }
@@ -187,13 +193,6 @@ func (j *Journey) Reward(t *Table, r Reward) Outcome {
 	return Recorded
 }
 
-// young counts the exposures that are younger than the window.
-func (j *Journey) young(t *Table, now int64) {
-	for i := len(j.touches) - 1; i >= 0 && now-j.touches[i].At < t.rules.Window; i-- {
-		t.await(&j.touches[i].Exposure, now)
-	}
-}
-
 // Forget drops what no event from a time on can change any more: rewards before it,
 // exposures more than a window before it. What they brought stays in the table. The
 // owner must refuse all events before that time from then on, must not choose it later
@@ -203,6 +202,7 @@ func (j *Journey) Forget(t *Table, before int64) {
 	gains, _ := slices.BinarySearchFunc(j.gains, before, func(r Reward, at int64) int { return compareTime(r.At, at) })
 	j.gains = slices.Delete(j.gains, 0, gains)
 	touches, _ := slices.BinarySearchFunc(j.touches, before-t.rules.Window, func(x touch, at int64) int { return compareTime(x.At, at) })
+	t.strata.add(&t.rules, j.touches[:touches])
 	j.touches = slices.Delete(j.touches, 0, touches)
 }
 

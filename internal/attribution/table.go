@@ -39,6 +39,14 @@ func (c *counts) take(value int64) {
 	c.square.add(squareOf(value).negated())
 }
 
+func (c *counts) add(o counts) {
+	c.n += o.n
+	c.sum.add(o.sum)
+	c.square.add(o.square)
+}
+
+func (c *counts) negated() counts { return counts{-c.n, c.sum.negated(), c.square.negated()} }
+
 // Table is what was counted: exposures by variant, context cell and holdout, the
 // visitors of both sides, and after what delay rewards came.
 type Table struct {
@@ -46,15 +54,20 @@ type Table struct {
 	cells    map[place]*counts
 	visitors [2]counts // treated, held out
 	delays   [delayBins]uint64
-	young    map[youngPlace]uint64 // exposures that are younger than the window, of a table as of a time
-	visits   visits                // of a table as of a time
-	days     *days                 // of a tracker's table; nil: they are not counted
+	strata   strata
+	days     *days // of a tracker's table; nil: they are not counted
+
+	// Of a table as of a time:
+	now    int64
+	young  map[youngPlace]uint64 // exposures that are younger than the window
+	visits visits
+	waits  waits
 }
 
-// youngPlace is where young exposures are counted, by the bin of their age.
+// youngPlace is where young exposures are counted.
 type youngPlace struct {
 	place
-	age uint8
+	moment
 }
 
 // NewTable returns an empty table.
@@ -63,6 +76,7 @@ func NewTable(rules Rules) *Table { return &Table{rules: rules, cells: make(map[
 // clone returns a copy that does not change with the table.
 func (t *Table) clone() *Table {
 	c := *t
+	c.strata.visitors = slices.Clone(t.strata.visitors)
 	c.cells = make(map[place]*counts, len(t.cells))
 	for p, n := range t.cells {
 		own := *n
@@ -98,12 +112,51 @@ func (t *Table) take(e *Exposure, value int64) {
 	}
 }
 
-// await notes that an exposure is young: rewards may still come.
-func (t *Table) await(e *Exposure, now int64) {
-	if t.young == nil {
-		t.young = make(map[youngPlace]uint64)
+// survey counts what a table as of a time has of a visitor, beyond the stored counts.
+func (t *Table) survey(j *Journey) {
+	for i := range j.touches {
+		x := &j.touches[i]
+		m := t.momentOf(x.At)
+		if m.age != mature {
+			if t.young == nil {
+				t.young = make(map[youngPlace]uint64)
+			}
+			t.young[youngPlace{place{x.Variant, x.Holdout, x.Cell}, m}]++
+		}
+		t.visits.add(&x.Exposure, m, t.rules.value(x.hits, x.amount))
 	}
-	t.young[youngPlace{place{e.Variant, e.Holdout, e.Cell}, uint8(binOf(now - e.At))}]++
+	t.visits.next()
+	t.strata.add(&t.rules, j.touches)
+	last := -1
+	for _, g := range j.gains {
+		if i := j.credited(&t.rules, g.At); i > last {
+			if last = i; t.now-g.At < 2*t.rules.Window {
+				t.waits.add(wait{j.touches[i].At, g.At})
+			}
+		}
+	}
+}
+
+// shares returns a function that gives the share of their rewards that the exposures of a moment
+// have by now. Where rewards are uploaded, those before the last upload have all, later ones none.
+func (t *Table) shares() func(moment) float64 {
+	var ages [delayBins]uint64
+	for p, n := range t.young {
+		ages[p.age] += n
+	}
+	share := curve(&t.delays, &ages, t.Exposures()-t.Immature(), t.rules.Window)
+	uploaded, upload := t.waits.uploaded(), t.momentOf(t.waits.latest)
+	return func(m moment) float64 {
+		switch {
+		case m.age == mature:
+			return 1
+		case !uploaded:
+			return share[m.age]
+		case m.age < upload.age || m.slot > upload.slot:
+			return 0
+		}
+		return 1
+	}
 }
 
 // outstanding returns by place how many exposures, in millionths, the rewards stand
@@ -113,16 +166,10 @@ func (t *Table) outstanding() map[place]uint64 {
 	if len(t.young) == 0 {
 		return nil
 	}
-	var ages [delayBins]uint64
-	all := t.Exposures()
-	for p, n := range t.young {
-		ages[p.age] += n
-		all -= n
-	}
-	share := curve(&t.delays, &ages, all, t.rules.Window)
+	share := t.shares()
 	missing := make(map[place]uint64)
 	for p, n := range t.young {
-		missing[p.place] += n * uint64(math.Round((1-share[p.age])*millionths)) // integers: the map's order does not matter
+		missing[p.place] += n * uint64(math.Round((1-share(p.moment))*millionths)) // integers: the map's order does not matter
 	}
 	return missing
 }
@@ -145,10 +192,8 @@ func (t *Table) Observed() []factorial.Observed {
 			if p.holdout {
 				continue // added to the treated
 			}
-			c.n += other.n
+			c.add(*other)
 			missing += outstanding[place{p.variant, !p.holdout, p.cell}]
-			c.sum.add(other.sum)
-			c.square.add(other.square)
 		}
 		o := factorial.Observed{
 			Variant: int(p.variant), Cell: p.cell, N: c.n, Outstanding: float64(missing) / millionths,
@@ -166,7 +211,11 @@ func (t *Table) Observed() []factorial.Observed {
 // whether any was credited to one of their exposures; of numbers, the sum. Both sides
 // are equally young, so that their ratio needs no correction.
 func (t *Table) Visitors(holdout bool) factorial.Arm {
-	c, unit := &t.visitors[side(holdout)], t.rules.unit()
+	return t.arm(t.visitors[side(holdout)])
+}
+
+func (t *Table) arm(c counts) factorial.Arm {
+	unit := t.rules.unit()
 	return factorial.Arm{Users: c.n, Sum: c.sum.float() * unit, SumSq: c.square.float() * unit * unit}
 }
 
@@ -189,7 +238,7 @@ func (t *Table) Exposures() (n uint64) {
 
 // Append appends the binary form, which is canonical: the delays up to the last that
 // was seen, the visitors of both sides, the cells in ascending order. Which exposures
-// are young depends on the time and is no part of it; days are the tracker's to write.
+// are young depends on the time and is no part of it; days and periods are the tracker's to write.
 func (t *Table) Append(b []byte) []byte {
 	used := delayBins
 	for used > 0 && t.delays[used-1] == 0 {

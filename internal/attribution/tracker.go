@@ -82,13 +82,9 @@ func (t *Tracker) TurnBack(now int64) {
 func (t *Tracker) Table(now int64) *Table {
 	t.Advance(now)
 	table := t.table.clone()
+	table.now = t.now
 	for _, j := range t.visitors {
-		j.young(table, t.now)
-		for i := range j.touches {
-			x := &j.touches[i]
-			table.visits.add(&x.Exposure, t.rules.value(x.hits, x.amount))
-		}
-		table.visits.next()
+		table.survey(j)
 	}
 	return table
 }
@@ -118,7 +114,7 @@ func (t *Tracker) Forget(before int64) {
 }
 
 // Append appends the binary form, which is canonical: two times, the table, the
-// journeys by visitor, and the days where they are counted.
+// journeys by visitor, and the days and the periods where they are counted.
 func (t *Tracker) Append(b []byte) []byte {
 	b = wire.AppendVarint(b, t.now)
 	b = wire.AppendVarint(b, t.closed)
@@ -131,6 +127,9 @@ func (t *Tracker) Append(b []byte) []byte {
 	if t.table.days != nil {
 		b = t.table.days.append(b)
 	}
+	if len(t.table.strata.periods) > 0 {
+		b = t.table.strata.append(b)
+	}
 	return b
 }
 
@@ -141,6 +140,9 @@ func (t *Tracker) Digest() uint64 {
 	sum := keyOf(b)
 	if t.table.days != nil {
 		sum += keyOf(t.table.days.append(nil))
+	}
+	if len(t.table.strata.periods) > 0 {
+		sum += keyOf(t.table.strata.append(nil))
 	}
 	for visitor, j := range t.visitors {
 		b = j.Append(wire.AppendString(b[:0], visitor))
@@ -167,6 +169,9 @@ func DecodeTracker(rules Rules, s string) (*Tracker, error) {
 	}
 	if r.Err() == nil && r.Len() > 0 {
 		t.table.days = readDays(&r)
+	}
+	if r.Err() == nil && r.Len() > 0 {
+		t.table.strata = readStrata(&r)
 	}
 	if err := r.Close(); err != nil {
 		return nil, err

@@ -17,6 +17,7 @@ const maxWeight = 10
 type visits struct {
 	classes map[class]*classCounts // by variant
 	heavy   map[class]*counts      // by variant and cell, of visitors with more than maxWeight
+	timed   map[timed]*counts      // incomplete if there are more than maxTimed
 	visitor []visit                // of the one who is being counted
 }
 
@@ -36,12 +37,13 @@ type classCounts struct{ exposures, visitors counts }
 
 type visit struct {
 	place
+	moment
 	value int64
 }
 
 // add notes an exposure of the present visitor.
-func (v *visits) add(e *Exposure, value int64) {
-	v.visitor = append(v.visitor, visit{place{variant: e.Variant, cell: e.Cell}, value})
+func (v *visits) add(e *Exposure, m moment, value int64) {
+	v.visitor = append(v.visitor, visit{place{variant: e.Variant, cell: e.Cell}, m, value})
 }
 
 // next counts the present visitor.
@@ -57,6 +59,9 @@ func (v *visits) next() {
 		for _, x := range rest[:n] {
 			c.exposures.give(x.value)
 			total.add(sumOf(x.value))
+			if len(v.timed) <= maxTimed {
+				entry(&v.timed, timed{class{x.place, max(n, maxWeight)}, x.moment}).give(x.value)
+			}
 			if n > maxWeight {
 				entry(&v.heavy, class{x.place, n}).give(x.value)
 			}
@@ -68,11 +73,11 @@ func (v *visits) next() {
 	v.visitor = v.visitor[:0]
 }
 
-func entry[V any](m *map[class]*V, key class) *V {
+func entry[K comparable, V any](m *map[K]*V, key K) *V {
 	v := (*m)[key]
 	if v == nil {
 		if *m == nil {
-			*m = map[class]*V{}
+			*m = map[K]*V{}
 		}
 		v = new(V)
 		(*m)[key] = v
@@ -116,8 +121,8 @@ func (c *counts) around(m float64) float64 {
 }
 
 // Weighted is Observed with trials and rewards as so many independent ones as they are worth: the
-// exposures of one visitor are alike. Where no visitor returns, both are equal. Visitors whom a
-// tracker has forgotten are taken to be like those that it remembers.
+// exposures of one visitor are alike. Visitors whom a tracker has forgotten are taken to be like
+// those that it remembers. The season is taken out.
 func (t *Table) Weighted() []factorial.Observed {
 	type sums struct{ n, sum, square float64 }
 	excess, unit := map[place]sums{}, t.rules.unit()
@@ -141,5 +146,6 @@ func (t *Table) Weighted() []factorial.Observed {
 		}
 		o.Outstanding = max(n-trials, 0)
 	}
+	t.series(observed).Adjust(observed, t.rules.Numeric)
 	return observed
 }

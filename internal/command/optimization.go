@@ -9,6 +9,9 @@ type CreateOptimization struct {
 	Definition optimization.Definition `json:"definition"`
 }
 
+// LevelPeriods is the level from which an optimization stores when its holdout changed.
+const LevelPeriods = 8
+
 // UpdateOptimization changes the given fields of an optimization.
 type UpdateOptimization struct {
 	ID    string             `json:"id"`

@@ -25,7 +25,7 @@ var optimizationCommands = []declared{
 }
 
 var (
-	auditedOptimizations = &auditedEntity{"optimization", viewOptimization, []string{"updatedAt"}}
+	auditedOptimizations = &auditedEntity{"optimization", viewOptimization, []string{"updatedAt", "periods"}}
 	// Without a training's marks.
 	auditedOptimizationModels = &auditedEntity{"optimizationModel", viewOptimizationModel, []string{"updatedAt", "run", "runAt", "node", "before"}}
 )
@@ -108,7 +108,7 @@ func applyUpdateOptimization(m *Machine, ctx *entryContext, tenant string, c com
 	if err := c.Patch.Check(); err != nil {
 		return nil, err
 	}
-	o, err := m.Optimizations.Patch(tenant, c.ID, &c.Patch, ctx.at)
+	o, err := m.Optimizations.Patch(tenant, c.ID, &c.Patch, ctx.at, m.Catalogue.Settings().Level >= command.LevelPeriods)
 	if err != nil {
 		return nil, err
 	}
@@ -213,7 +213,7 @@ func applyRecordEvents(m *Machine, ctx *entryContext, h *command.Header, payload
 		}
 	}
 	for _, rt := range touched {
-		rt.Actor.Send(&actors.RecordEvents{Index: ctx.index, At: int64(ctx.at), Events: rt.batch, Pending: ctx.pending})
+		rt.Actor.Send(&actors.RecordEvents{Index: ctx.index, At: int64(ctx.at), Periods: rt.Record().Periods, Events: rt.batch, Pending: ctx.pending})
 		rt.batch = nil
 	}
 	if h.Tenant == "" {

@@ -105,6 +105,9 @@ func (l *Learned) Record(e *Event, now int64) Outcome {
 // CountDays has exposures counted by day from now on.
 func (l *Learned) CountDays(now int64) { l.tracker.CountDays(now) }
 
+// SetPeriods has visitors counted by the periods of the optimization.
+func (l *Learned) SetPeriods(p attribution.Periods, now int64) { l.tracker.SetPeriods(p, now) }
+
 // bind lets a visitor keep a variant, unless it keeps another one.
 func (l *Learned) bind(e *Event, now int64) {
 	key := factorial.DrawKey(l.id, e.Visitor)

@@ -101,7 +101,7 @@ func TestRegistry(t *testing.T) {
 		t.Errorf("Install() = %+v, %v", m, err)
 	}
 	holdout := 20.0
-	if o, err = r.Patch("t", "o1", &Patch{HoldoutPercentage: &holdout}, 9); err != nil || o.HoldoutPercentage != 20 || o.Name != "page" {
+	if o, err = r.Patch("t", "o1", &Patch{HoldoutPercentage: &holdout}, 9, true); err != nil || o.HoldoutPercentage != 20 || o.Name != "page" {
 		t.Errorf("Patch() = %+v, %v", o, err)
 	}
 	if got := r.Rewarded("t", "signup"); len(got) != 1 || len(r.Rewarded("t", "x")) != 0 || len(r.Rewarded("u", "signup")) != 0 {

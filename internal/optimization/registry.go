@@ -5,7 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/praetor-engine/praetor/internal/attribution"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/factorial"
 	"github.com/praetor-engine/praetor/internal/factorial/posterior"
 )
 
@@ -54,6 +56,16 @@ type Optimization struct {
 	ModelID   string        `json:"modelId"` // the newest model
 	CreatedAt decision.Time `json:"createdAt"`
 	UpdatedAt decision.Time `json:"updatedAt"`
+	// Periods say what share of the visitors was held out when.
+	Periods attribution.Periods `json:"periods,omitempty" since:"8"`
+}
+
+// heldOut returns the percentage of the visitors who are held out now.
+func (o *Optimization) heldOut() float64 {
+	if o.Status != Live {
+		return 0
+	}
+	return o.HoldoutPercentage
 }
 
 // Model is an optimization's model, immutable and replaced whole.
@@ -88,6 +100,8 @@ type Summary struct {
 	Expected      posterior.Estimate `json:"expected"`
 	Bias          map[string]float64 `json:"bias,omitempty"`
 	Source        string             `json:"source,omitempty"` // of the observations; empty: the engine's own store
+	// Stratified is the lift where the source is elsewhere and there are periods: Arms pool them.
+	Stratified *factorial.Lift `json:"stratified,omitempty" since:"8"`
 }
 
 // Registry has the optimizations of all tenants and their models. Its methods that
@@ -183,14 +197,18 @@ func (r *Registry) addModel(o *Optimization, at decision.Time) {
 	}
 }
 
-// Patch changes an optimization. The patch is valid.
-func (r *Registry) Patch(tenant, id string, c *Patch, at decision.Time) (*Optimization, error) {
+// Patch changes an optimization. The patch is valid. With periods, another share of held-out
+// visitors begins a period.
+func (r *Registry) Patch(tenant, id string, c *Patch, at decision.Time, periods bool) (*Optimization, error) {
 	o, err := r.Optimization(tenant, id)
 	if err != nil {
 		return nil, err
 	}
 	changed := *o
 	c.apply(&changed)
+	if periods {
+		changed.Periods = o.Periods.Changed(o.heldOut(), changed.heldOut(), int64(at))
+	}
 	changed.UpdatedAt = at
 	r.optimizations[id] = &changed
 	return &changed, nil

@@ -184,7 +184,7 @@ func (x *exposures) Read(row []Cell) (visitor []byte, e attribution.Exposure, ok
 		}
 	}
 	e.Key = x.key(row)
-	e.Holdout, err = x.heldOut(row, visitor, e.Variant)
+	e.Holdout, err = x.heldOut(row, visitor, &e)
 	return visitor, e, err == nil, err
 }
 
@@ -211,10 +211,11 @@ func (x *exposures) variant(row []Cell) (uint16, error) {
 }
 
 // heldOut reports whether the visitor of an exposure was held out.
-func (x *exposures) heldOut(row []Cell, visitor []byte, variant uint16) (bool, error) {
+func (x *exposures) heldOut(row []Cell, visitor []byte, e *attribution.Exposure) (bool, error) {
 	if x.holdout < 0 {
-		return variant == factorial.Baseline && x.request.Holdout > 0 &&
-			factorial.HeldOut(x.request.Optimization, string(visitor), x.request.Holdout), nil
+		percent := x.request.Periods.Percent(e.At, x.request.Holdout)
+		return e.Variant == factorial.Baseline && percent > 0 &&
+			factorial.HeldOut(x.request.Optimization, string(visitor), percent), nil
 	}
 	cell := &row[x.holdout]
 	if cell.empty() {

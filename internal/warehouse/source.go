@@ -17,6 +17,8 @@ type Request struct {
 	// do not say whether their visitor was, those count as held out whose visitor is
 	// by it and saw the baseline.
 	Holdout float64
+	// Periods replace Holdout where it has changed.
+	Periods attribution.Periods
 	// Start is the least time of the events that count, Now that as of which they
 	// are counted; Unix milliseconds both. No event after Now counts.
 	Start, Now int64

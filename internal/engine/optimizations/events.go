@@ -188,7 +188,11 @@ func exposureOf(event *optimization.Event, rt *machine.Optimization, in *IngestE
 	}
 	d := rt.Record()
 	x := attribution.Exposure{At: int64(at), Key: attribution.KeyOf(in.IdempotencyKey), Cell: space.CellOf(in.Context), Variant: uint16(variant)}
-	x.Holdout = variant == factorial.Baseline && factorial.HeldOut(d.ID, in.AnonymousID, d.HoldoutPercentage)
+	held := d.HoldoutPercentage
+	if at != 0 {
+		held = d.Periods.Percent(x.At, held)
+	}
+	x.Holdout = variant == factorial.Baseline && factorial.HeldOut(d.ID, in.AnonymousID, held)
 	event.Exposure = x
 	p := rt.Actor.Published()
 	event.Binds = !x.Holdout && p.Fault == nil && d.Status == optimization.Live && !space.Excluded(variant)

@@ -76,10 +76,13 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 	}
 	r := Results{State: State{OptimizationDetail: d, Plan: rt.Plan, Trained: p.View.Trained}}
 	r.Counts = make([]VariantCount, rt.Plan.Space.Variants())
-	arms := p.View.Arms
 	if summary := d.Model.Summary; summary != nil && summary.Source != "" && r.Trained != nil {
 		for i, v := range r.Trained.Variants() {
 			r.Counts[i] = VariantCount{v.Exposures, v.Trials, v.Rewards}
+		}
+		r.Lift = factorial.MeasureLift(p.View.Arms.Treated, p.View.Arms.Holdout, rt.Plan.Rules.Numeric)
+		if summary.Stratified != nil {
+			r.Lift = *summary.Stratified
 		}
 	} else {
 		seen, err := rt.Actor.Observations(ctx)
@@ -91,9 +94,8 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 			r.Counts[o.Variant].Trials += o.Trials()
 			r.Counts[o.Variant].Rewards += o.Sum
 		}
-		arms, r.Immature, r.Days = optimization.ArmsOf(seen.Table), seen.Table.Immature(), seen.Table.Days()
+		r.Lift, r.Immature, r.Days = seen.Table.Lift(), seen.Table.Immature(), seen.Table.Days()
 	}
-	r.Lift = factorial.MeasureLift(arms.Treated, arms.Holdout, rt.Plan.Rules.Numeric)
 	return r, nil
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/jobs"
 	"github.com/praetor-engine/praetor/internal/engine/warehouses"
-	"github.com/praetor-engine/praetor/internal/factorial"
 	"github.com/praetor-engine/praetor/internal/factorial/posterior"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/optimization"
@@ -109,11 +108,13 @@ func (t *training) learn(ctx context.Context, begun *machine.BegunTraining) (*co
 	if err != nil {
 		return nil, err
 	}
-	arms := optimization.ArmsOf(table)
-	lift := factorial.MeasureLift(arms.Treated, arms.Holdout, plan.Rules.Numeric)
+	arms, lift := optimization.ArmsOf(table), table.Lift()
 	summary := optimization.Summary{
 		VariantsCount: len(plan.Space.Allowed()), Exposures: trained.Exposures(), Seen: seen,
 		Historic: trained.HistoricReward(), Expected: trained.ExpectedReward(), Bias: t.bias, Confidence: optimization.Confidence(&lift), Source: source,
+	}
+	if source != "" && len(t.rt.Record().Periods) > 0 {
+		summary.Stratified = &lift
 	}
 	if lift.Known {
 		summary.Lift = &lift.Percent

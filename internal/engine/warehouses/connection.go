@@ -261,7 +261,7 @@ func Request(rt *machine.Optimization, now int64) *warehouse.Request {
 	o := rt.Record().Optimization
 	return &warehouse.Request{
 		Optimization: o.ID, Space: rt.Plan.Space, Rules: rt.Plan.Rules, Reward: o.TrainingDataConfig.Reward.Name, Holdout: o.HoldoutPercentage,
-		Start: max(int64(o.CreatedAt)-warehouseLookback.Milliseconds(), 1), Now: now,
+		Start: max(int64(o.CreatedAt)-warehouseLookback.Milliseconds(), 1), Now: now, Periods: o.Periods,
 	}
 }
 

@@ -128,7 +128,7 @@ func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (*attri
 		return nil, err
 	}
 	defer rewards.close()
-	return attribution.Batch(r.Rules, r.Now,
+	return attribution.Batch(r.Rules, r.Periods, r.Now,
 		warehouse.Bounded[attribution.Exposure](exposures, s.options.Limits, what(&s.config.Exposures)),
 		warehouse.Bounded[attribution.Reward](rewards, s.options.Limits, what(&s.config.Rewards)))
 }

@@ -68,7 +68,7 @@ func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (table 
 		if err != nil {
 			return err
 		}
-		table, err = attribution.Batch(r.Rules, r.Now,
+		table, err = attribution.Batch(r.Rules, r.Periods, r.Now,
 			warehouse.Bounded[attribution.Exposure](e, s.options.Limits, title(exposures)),
 			warehouse.Bounded[attribution.Reward](w, s.options.Limits, title(rewards)))
 		return err

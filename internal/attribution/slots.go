@@ -1,0 +1,111 @@
+package attribution
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/praetor-engine/praetor/internal/factorial"
+)
+
+const (
+	dayMillis = 24 * hourMillis
+	// maxTimed bounds the counts by time, about 30 MB. With more, all times are pooled.
+	maxTimed = 250_000
+	// mature is the age of exposures whose window is over.
+	mature = delayBins
+	// undated is the slot of forgotten exposures whose day is not known.
+	undated = math.MinInt64
+)
+
+// moment is when an exposure was shown, as seen from a table's time.
+type moment struct {
+	slot int64 // the start of the time within which variants are compared
+	age  uint8 // its bin, or mature
+}
+
+// momentOf has the hours of today and yesterday as slots, and days before. A period begins a slot.
+func (t *Table) momentOf(at int64) moment {
+	m := moment{at - at%dayMillis, mature}
+	if t.now-m.slot < 2*dayMillis {
+		m.slot = at - at%hourMillis
+	}
+	if i := t.strata.periods.index(at); i >= 0 {
+		m.slot = max(m.slot, t.strata.periods[i].From)
+	}
+	if t.now-at < t.rules.Window {
+		m.age = uint8(binOf(t.now - at))
+	}
+	return m
+}
+
+// timed is what exposures are counted by in time. Visitors of full weight are one class.
+type timed struct {
+	class
+	moment
+}
+
+func (k timed) compare(o timed) int {
+	return cmp.Or(cmp.Compare(k.slot, o.slot), k.class.compare(o.class), cmp.Compare(k.age, o.age))
+}
+
+// forgotten returns the exposures that were counted and are not remembered. They are by day where
+// that is known: the counts by day have no contexts.
+func (t *Table) forgotten() map[timed]*counts {
+	var rest map[timed]*counts
+	at := func(p place, slot int64) *counts {
+		return entry(&rest, timed{class{place{variant: p.variant, cell: p.cell}, maxWeight}, moment{slot, mature}})
+	}
+	least, most := uint64(math.MaxUint64), uint64(0)
+	for p, c := range t.cells {
+		at(p, undated).add(*c)
+		least, most = min(least, p.cell), max(most, p.cell)
+	}
+	byDay := t.days != nil && least == most
+	if byDay {
+		for d, c := range t.days.counts {
+			p := place{variant: d.variant, cell: least}
+			at(p, int64(d.date)*dayMillis).add(*c)
+			at(p, undated).add(c.negated())
+		}
+	}
+	for k, c := range t.visits.timed {
+		slot := int64(undated)
+		if byDay && k.slot >= int64(t.days.from)*dayMillis {
+			slot = k.slot - k.slot%dayMillis
+		}
+		at(k.place, slot).add(c.negated())
+	}
+	maps.DeleteFunc(rest, func(_ timed, c *counts) bool { return int64(c.n) <= 0 })
+	return rest
+}
+
+// series divides what was observed by time.
+func (t *Table) series(observed []factorial.Observed) (series factorial.Series) {
+	if len(t.visits.timed) > maxTimed {
+		return nil
+	}
+	index := make(map[place]int, len(observed))
+	for i, o := range observed {
+		index[place{variant: uint16(o.Variant), cell: o.Cell}] = i
+	}
+	all, share, unit := t.forgotten(), t.shares(), t.rules.unit()
+	for k, c := range t.visits.timed {
+		entry(&all, k).add(*c)
+	}
+	keys := slices.SortedFunc(maps.Keys(all), timed.compare)
+	for i, k := range keys {
+		if i == 0 || k.slot != keys[i-1].slot {
+			series = append(series, nil)
+		}
+		slot := &series[len(series)-1]
+		if len(*slot) == 0 || k.place != keys[i-1].place {
+			*slot = append(*slot, factorial.Part{Of: index[k.place]})
+		}
+		part, c := &(*slot)[len(*slot)-1], all[k]
+		part.Trials += k.weight() * float64(c.n) * share(k.moment)
+		part.Sum += k.weight() * c.sum.float() * unit
+	}
+	return series
+}

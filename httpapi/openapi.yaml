@@ -3404,7 +3404,7 @@ paths:
       summary: Get the results of an optimization so far
       description: |
         Exposures and conversions up to the latest event. An exposure younger than the conversion window (`immature_exposures`) counts in the rates by the share of rewards that come within its age.
-        `measured_lift` compares the treated visitors with the held-out ones; its interval and p need 100 visitors on each side.
+        `measured_lift` compares the treated visitors with the held-out ones, within each period of one `holdout_percentage`; its interval and p need 100 visitors on each side.
       parameters:
         - {$ref: "#/components/parameters/OptimizationID"}
         - {name: by, in: query, description: day adds the figures of each day, schema: {type: string, enum: [day]}}

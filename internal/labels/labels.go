@@ -4,6 +4,7 @@
 package labels
 
 import (
+	"cmp"
 	"maps"
 	"math/bits"
 	"slices"
@@ -15,13 +16,17 @@ import (
 	"github.com/praetor-engine/praetor/internal/wire"
 )
 
-// The bounds of what is remembered of a tenant. A decision costs about 50 bytes; when
+// The bounds of what is remembered of a tenant. A decision costs about 60 bytes; when
 // there are more, those whose first outcome came longest ago are forgotten, and a second
 // outcome of theirs would count as a first one.
 const (
 	MaxDecisions = 1 << 20
 	Lifetime     = decision.Time(8 * 24 * 60 * 60 * 1000) // above the longest reward window
 )
+
+// Level is the level of the log from which each family has its own decisions, and a decision that
+// was answered is no provisional silence in the figures.
+const Level = 8
 
 // maxKinds is how many kinds of outcomes a tenant's decisions can be marked with; further
 // ones are not remembered.
@@ -53,20 +58,38 @@ type answered struct {
 	hash uint64
 	at   decision.Time
 	had  uint64 // bit i: an outcome of kind i
+	// From Level on:
+	family uint32 // see familyOf; 0: no outcome had one
+	early  bool   // it was answered before its silence counted
+}
+
+// extra is what a decision has from Level on, and 0 below it.
+func (a answered) extra() uint64 {
+	if a.early {
+		return uint64(a.family)<<1 | 1
+	}
+	return uint64(a.family) << 1
+}
+
+func familyOf(o *decision.Outcome) uint32 {
+	if o.Family == "" {
+		return 0
+	}
+	return max(uint32(hash.Mix(hash.Of(o.Family))), 1)
 }
 
 // mix is the decision's part in the digest: the finalizer of splitmix64 (Steele, Lea, Flood
 // 2014) over all that it has.
 func (a answered) mix() uint64 {
-	return hash.Mix(a.hash ^ uint64(a.at)*0x9e3779b97f4a7c15 ^ bits.RotateLeft64(a.had*0xbf58476d1ce4e5b9, 31))
+	return hash.Mix(a.hash ^ uint64(a.at)*0x9e3779b97f4a7c15 ^ bits.RotateLeft64(a.had*0xbf58476d1ce4e5b9, 31) ^ a.extra()*0x94d049bb133111eb)
 }
 
 // New returns an empty memory.
 func New() *Memory { return &Memory{tenants: map[uint32]*tenant{}, max: MaxDecisions} }
 
 // Add adds an outcome to a decision and returns the kinds of those that it had before,
-// each once. at is the time of the log.
-func (m *Memory) Add(tenantNumber uint32, decisionID string, kind decision.OutcomeKind, at decision.Time) []decision.OutcomeKind {
+// each once. at and level are those of the log.
+func (m *Memory) Add(tenantNumber uint32, o *decision.Outcome, at decision.Time, level uint8) []decision.OutcomeKind {
 	t := m.tenants[tenantNumber]
 	if t == nil {
 		t = &tenant{index: map[uint64]uint64{}}
@@ -77,34 +100,66 @@ func (m *Memory) Add(tenantNumber uint32, decisionID string, kind decision.Outco
 	for t.head < t.next && at-t.at(t.head).at >= Lifetime {
 		t.forget()
 	}
-	bit := t.bit(kind)
-	id := hash.Of(decisionID)
-	number, known := t.index[id]
-	if !known {
-		if t.push(answered{hash: id, at: at, had: bit}, m.max) {
+	kind := decision.OutcomeKind{Type: o.Type, Class: o.Class}
+	a, key := t.find(o)
+	if a == nil {
+		if t.push(answered{hash: key, at: at}, m.max) {
 			m.evicted.Add(1)
 		}
-		return nil
+		a = t.at(t.next - 1)
 	}
-	a := t.at(number)
-	had := a.had
+	earlier := t.kindsOf(a.had)
 	t.sum -= a.mix()
-	a.had |= bit
+	a.had |= t.bit(kind)
+	if level >= Level {
+		a.family = cmp.Or(a.family, familyOf(o))
+		if !slices.ContainsFunc(earlier, decision.OutcomeKind.Answers) {
+			a.early = kind.Answers() && o.Counted == nil
+		}
+	}
 	t.sum += a.mix()
-	return t.kindsOf(had)
+	return earlier
 }
 
-// Remove takes an outcome off a decision, when the one that was undone was the only one of
-// its kind before others came.
-func (m *Memory) Remove(tenantNumber uint32, decisionID string, kind decision.OutcomeKind) {
+// find returns the decision of an outcome, nil if it had none before, and its key. The first family
+// that uses an id has the id's hash, where outcomes without a family find it too.
+func (t *tenant) find(o *decision.Outcome) (*answered, uint64) {
+	first, family := hash.Of(o.DecisionID), familyOf(o)
+	further := hash.Mix(hash.Mix(first) ^ uint64(family))
+	if number, known := t.index[further]; known {
+		return t.at(number), further
+	}
+	number, known := t.index[first]
+	if !known {
+		return nil, first
+	}
+	if a := t.at(number); family == 0 || a.family == 0 || a.family == family {
+		return a, first
+	}
+	return nil, further
+}
+
+// AnsweredEarly reports whether the decision of a provisional silence has an answer that did not know
+// of it. An answer that knew has taken the silence back, even if it came first in the log.
+func (m *Memory) AnsweredEarly(tenantNumber uint32, o *decision.Outcome) bool {
 	t := m.tenants[tenantNumber]
 	if t == nil {
+		return false
+	}
+	a, _ := t.find(o)
+	return a != nil && a.early
+}
+
+// Remove takes an outcome that was undone off its decision, unless one of its kind came before it.
+func (m *Memory) Remove(tenantNumber uint32, o *decision.Outcome) {
+	t, kind := m.tenants[tenantNumber], decision.OutcomeKind{Type: o.Type, Class: o.Class}
+	if t == nil || o.DecisionID == "" || slices.Contains(o.Earlier, kind) {
 		return
 	}
-	if number, known := t.index[hash.Of(decisionID)]; known {
-		a := t.at(number)
+	if a, _ := t.find(o); a != nil {
 		t.sum -= a.mix()
 		a.had &^= t.bit(kind)
+		a.early = a.early && slices.ContainsFunc(t.kindsOf(a.had), decision.OutcomeKind.Answers)
 		t.sum += a.mix()
 	}
 }
@@ -215,7 +270,7 @@ type capturedTenant struct {
 	evicted uint64
 }
 
-// Capture copies the memory: at most 24 MiB for each tenant, some milliseconds.
+// Capture copies the memory: at most 32 MiB for each tenant, some milliseconds.
 func (m *Memory) Capture() Capture {
 	var c Capture
 	for _, number := range slices.Sorted(maps.Keys(m.tenants)) {
@@ -231,11 +286,23 @@ func (m *Memory) Capture() Capture {
 
 // The encoded memory: a version byte, a count, then for each tenant its number, its
 // evictions, the kinds of outcomes (type, class), and the decisions, oldest first: hash (8
-// bytes), time since the one before (varint) and kinds (uvarint).
-const version = 1
+// bytes), time since the one before (varint) and kinds (uvarint). In version 2 answered.extra
+// (uvarint) follows the kinds.
+const plainVersion, extraVersion = 1, 2
+
+// version is the oldest that has room for the memory, so that older builds read it below Level.
+func (c Capture) version() byte {
+	for i := range c {
+		if slices.ContainsFunc(c[i].ring, func(a answered) bool { return a.extra() != 0 }) {
+			return extraVersion
+		}
+	}
+	return plainVersion
+}
 
 // Append appends the binary form, which is canonical.
 func (c Capture) Append(b []byte) []byte {
+	version := c.version()
 	b = wire.AppendUvarint(append(b, version), uint64(len(c)))
 	for i := range c {
 		t := &c[i]
@@ -249,6 +316,9 @@ func (c Capture) Append(b []byte) []byte {
 		for _, a := range t.ring {
 			b = wire.AppendVarint(wire.AppendUint64(b, a.hash), int64(a.at-last))
 			b = wire.AppendUvarint(b, a.had)
+			if version == extraVersion {
+				b = wire.AppendUvarint(b, a.extra())
+			}
 			last = a.at
 		}
 	}
@@ -262,8 +332,9 @@ func Restore(s string) (*Memory, error) {
 		return m, nil
 	}
 	r := wire.NewReader(s)
-	if v := r.Byte(); v != version {
-		r.Fail("labels of decisions have version %d, want %d", v, version)
+	version := r.Byte()
+	if version != plainVersion && version != extraVersion {
+		r.Fail("labels of decisions have version %d, want %d or %d", version, plainVersion, extraVersion)
 	}
 	for range r.Count(4) {
 		number := uint32(r.Uvarint())
@@ -278,6 +349,10 @@ func Restore(s string) (*Memory, error) {
 		}
 		for range n {
 			a := answered{hash: r.Uint64(), at: last + decision.Time(r.Varint()), had: r.Uvarint()}
+			if version == extraVersion {
+				extra := r.Uvarint()
+				a.family, a.early = uint32(extra>>1), extra&1 == 1
+			}
 			last = a.at
 			t.push(a, m.max)
 		}

@@ -31,33 +31,33 @@ func TestAddReturnsWhatCameBefore(t *testing.T) {
 		{1, "d1", dismiss, []decision.OutcomeKind{impression, click}},
 		{1, "d2", dismiss, []decision.OutcomeKind{click}},
 	} {
-		if got := m.Add(c.tenant, c.id, c.kind, 1000); !slices.Equal(got, c.want) {
+		if got := m.add(c.tenant, c.id, c.kind, 1000); !slices.Equal(got, c.want) {
 			t.Errorf("%d: Add(%d, %s, %s) = %v, want %v", i, c.tenant, c.id, c.kind.Type, got, c.want)
 		}
 	}
 	m.DropTenant(1)
-	if got := m.Add(1, "d1", click, 1000); got != nil {
+	if got := m.add(1, "d1", click, 1000); got != nil {
 		t.Errorf("a new tenant of the same number has %v", got)
 	}
 }
 
 func TestDecisionsAreForgotten(t *testing.T) {
 	m := New()
-	m.Add(1, "old", click, 1)
-	if got := m.Add(1, "old", click, Lifetime); len(got) != 1 {
+	m.add(1, "old", click, 1)
+	if got := m.add(1, "old", click, Lifetime); len(got) != 1 {
 		t.Errorf("within the lifetime: %v, want the click", got)
 	}
-	if got := m.Add(1, "old", click, Lifetime+1); got != nil {
+	if got := m.add(1, "old", click, Lifetime+1); got != nil {
 		t.Errorf("after the lifetime: %v, want nothing", got)
 	}
 	m.max = 100
 	for i := range 250 {
-		m.Add(2, fmt.Sprint(i), click, 1)
+		m.add(2, fmt.Sprint(i), click, 1)
 	}
-	if got := m.Add(2, "149", click, 1); got != nil { // it is forgotten, and takes the place of 150
+	if got := m.add(2, "149", click, 1); got != nil { // it is forgotten, and takes the place of 150
 		t.Errorf("the oldest decisions are remembered beyond the bound: %v", got)
 	}
-	if got := m.Add(2, "151", click, 1); len(got) != 1 {
+	if got := m.add(2, "151", click, 1); len(got) != 1 {
 		t.Errorf("a decision within the bound is forgotten")
 	}
 	if got, want := m.Stats(), (Stats{Decisions: 101, Evicted: 151}); got != want {
@@ -78,7 +78,7 @@ func TestRestoreGoesOn(t *testing.T) {
 	for i := range 20_000 {
 		at += decision.Time(rng.IntN(100_000))
 		tenant, id, kind := uint32(rng.IntN(3)), fmt.Sprint(rng.IntN(2000)), kinds[rng.IntN(len(kinds))]
-		if a, b := m.Add(tenant, id, kind, at), restored.Add(tenant, id, kind, at); i > 0 && restored != m && !slices.Equal(a, b) {
+		if a, b := m.add(tenant, id, kind, at), restored.add(tenant, id, kind, at); i > 0 && restored != m && !slices.Equal(a, b) {
 			t.Fatalf("outcome %d: the restored memory says %v, the other %v", i, b, a)
 		}
 		if !slices.Equal(m.Digest(nil), restored.Digest(nil)) {
@@ -103,12 +103,33 @@ func TestRestoreGoesOn(t *testing.T) {
 
 func FuzzRestore(f *testing.F) {
 	m := New()
-	m.Add(1, "a", click, 5)
-	m.Add(1, "b", dismiss, 6)
+	m.add(1, "a", click, 5)
+	m.add(1, "b", dismiss, 6)
 	f.Add(string(m.Capture().Append(nil)))
 	f.Fuzz(func(t *testing.T, s string) {
 		if m, err := Restore(s); err == nil {
-			m.Add(1, "a", click, 7)
+			m.add(1, "a", click, 7)
 		}
 	})
+}
+
+func (m *Memory) add(tenant uint32, id string, kind decision.OutcomeKind, at decision.Time) []decision.OutcomeKind {
+	return m.Add(tenant, &decision.Outcome{DecisionID: id, Family: "f", Type: kind.Type, Class: kind.Class}, at, Level)
+}
+
+func TestFamiliesHaveTheirOwnLabelsFromLevelOn(t *testing.T) {
+	for _, c := range []struct {
+		level, version uint8
+		earlier        []int
+	}{{Level - 1, plainVersion, []int{0, 1, 2, 3, 4, 5}}, {Level, extraVersion, []int{0, 1, 0, 2, 1, 3}}} {
+		m := New()
+		var got []int
+		for i, family := range []string{"", "a", "b", "a", "b", ""} {
+			o := decision.Outcome{DecisionID: "d", Family: family, Type: fmt.Sprint(i), Class: decision.Positive}
+			got = append(got, len(m.Add(1, &o, 1, c.level)))
+		}
+		if version := m.Capture().Append(nil)[0]; !slices.Equal(got, c.earlier) || version != c.version {
+			t.Errorf("got %v earlier outcomes and version %d, want %+v", got, version, c)
+		}
+	}
 }

@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"iter"
 	"maps"
 	"slices"
 
@@ -24,7 +23,7 @@ func (m *Machine) flush(ctx *entryContext) {
 			}
 		}
 		slices.Sort(families)
-		for mr := range m.audience(t, slices.Compact(families)...) {
+		for _, mr := range m.audience(t, slices.Compact(families)...) {
 			if mr.learns {
 				since, trained := mr.Record().StateSince()
 				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Pending: ctx.pending})
@@ -33,24 +32,25 @@ func (m *Machine) flush(ctx *entryContext) {
 	}
 }
 
-// audience ranges over the models that may learn from outcomes of different families, each
+// audience returns the models that may learn from outcomes of different families, each
 // once. So an outcome costs what its family costs, however many others the tenant has. An
-// outcome without a family is for all.
-func (m *Machine) audience(t *tenantRuntime, families ...string) iter.Seq[*Model] {
+// outcome without a family is for all. The list holds until the next call.
+func (m *Machine) audience(t *tenantRuntime, families ...string) []*Model {
 	m.survey(t)
 	if slices.Contains(families, "") {
-		return maps.Values(t.models)
+		t.audience = slices.AppendSeq(t.audience[:0], maps.Values(t.models))
+		return t.audience
 	}
-	all := slices.Clone(t.guests)
+	t.audience = append(t.audience[:0], t.guests...)
 	for _, family := range families {
 		members, _ := m.Catalogue.Members(t.ID, family)
 		for _, id := range members {
 			if mr := t.models[id]; !mr.guest() {
-				all = append(all, mr)
+				t.audience = append(t.audience, mr)
 			}
 		}
 	}
-	return slices.Values(all)
+	return t.audience
 }
 
 func (mr *Model) guest() bool { return len(mr.spec.Filter.Families) > 0 }
@@ -60,7 +60,7 @@ func (m *Machine) survey(t *tenantRuntime) {
 	if t.surveyed == m.Directory.ModelChanges() {
 		return
 	}
-	t.surveyed, t.guests = m.Directory.ModelChanges(), nil
+	t.surveyed, t.guests, t.audience = m.Directory.ModelChanges(), nil, nil
 	learners, largest := 0, 0
 	for _, mr := range t.models {
 		if mr.guest() {
@@ -84,7 +84,10 @@ func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outc
 	}
 	m.survey(t) // now, and not under the lock of Label, which rankings need
 	m.local.Pending.Label(t.Ordinal, t.ID, o.DecisionID, ctx.at, o.Class == decision.Positive, func(family string) bool {
-		for mr := range m.audience(t, family) {
+		if _, unique := o.DecidedAt(); !unique && o.Family != "" && o.Family != family {
+			return false // another family's decision with the same id
+		}
+		for _, mr := range m.audience(t, family) {
 			if mr.spec.LearnsSilence(family) && !mr.spec.Labelled(o) {
 				return false
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/pending"
 )
 
 func outcomeOfFamily(family string) OutcomeInput {
@@ -62,5 +63,17 @@ func TestOtherFamiliesCostAnOutcomeNothing(t *testing.T) {
 		if got := testing.AllocsPerRun(20, func() { l.apply(record) }); got > families != all {
 			t.Errorf("family %q: got %v allocations with %d families; want more than one each: %v", family, got, families, all)
 		}
+	}
+}
+
+func TestAnsweredDoesNotAllocate(t *testing.T) {
+	l := newLogless(t)
+	l.apply(encode(t, command.KindCreateTenant, "", command.CreateTenant{ID: "t1", Name: "t1"}))
+	l.create("a", decision.ContextualBandit)
+	tenant, ctx, o := l.m.tenants["t1"], &entryContext{}, &decision.Outcome{DecisionID: "d", Type: "click", Class: decision.Positive, Family: "a"}
+	l.m.local.Pending = pending.New(pending.Options{Bytes: 1 << 20, TenantBytes: 1 << 20})
+	l.m.local.Pending.Remember(&pending.Decision{ID: "d", TenantID: "t1", Tenant: tenant.Ordinal, Family: "a", Window: 1, Offers: []pending.Offer{{ID: "o"}}})
+	if got := testing.AllocsPerRun(20, func() { l.m.answered(ctx, tenant, o) }); got != 0 {
+		t.Errorf("got %v allocations, want 0", got)
 	}
 }

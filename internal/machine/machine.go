@@ -79,7 +79,8 @@ type tenantRuntime struct {
 	models map[string]*Model
 	// guests also learn from other families than their own; see survey.
 	guests   []*Model
-	surveyed uint64 // Directory.ModelChanges at that time
+	audience []*Model // the memory of Machine.audience
+	surveyed uint64   // Directory.ModelChanges at that time
 	// batch has what this entry recorded so far; the first sent of it went to
 	// the actors, which share it and read only.
 	batch []decision.Outcome

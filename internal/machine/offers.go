@@ -4,6 +4,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/labels"
 )
 
 var offerCommands = []declared{
@@ -17,10 +18,13 @@ func (m *Machine) count(ctx *entryContext, t *tenantRuntime, o *decision.Outcome
 	if o.Counted != nil && o.Type == decision.NoResponse {
 		return
 	}
-	if o.Counted != nil && o.Class != decision.Neutral && !o.Answered() {
-		m.uncount(ctx, t, o.Silence())
+	if o.Counted != nil {
+		m.uncount(ctx, t, o)
 	}
 	m.countForModel(ctx, t, o)
+	if o.Provisional && m.Labels.AnsweredEarly(t.Ordinal, o) {
+		return // it is silent only for models that give the answer no weight
+	}
 	m.Offers.Record(t.ID, o, impression, ctx.at)
 	if catalogue.Labels(o) {
 		m.Catalogue.EachTrial(t.ID, o, func(experimentID, variant string) {
@@ -29,13 +33,20 @@ func (m *Machine) count(ctx *entryContext, t *tenantRuntime, o *decision.Outcome
 	}
 }
 
-// uncount takes back that a decision that nobody answered counted.
-func (m *Machine) uncount(ctx *entryContext, t *tenantRuntime, silence decision.Outcome) {
-	m.Offers.Undo(t.ID, &silence, false)
-	m.Catalogue.EachTrial(t.ID, &silence, func(experimentID, variant string) {
-		m.Trials.Unanswer(t.ID, experimentID, variant, decision.Time(silence.At))
-	})
-	if mr := t.models[silence.ModelID]; mr != nil && mr.spec.Reward.Silence {
+// uncount takes back the silence of a decision, in the figures for which the outcome is its answer.
+func (m *Machine) uncount(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) {
+	silence, answers := o.Silence(), catalogue.Labels(o)
+	if answers {
+		m.Offers.Undo(t.ID, &silence, false)
+		m.Catalogue.EachTrial(t.ID, &silence, func(experimentID, variant string) {
+			m.Trials.Unanswer(t.ID, experimentID, variant, decision.Time(silence.At))
+		})
+	}
+	mr := t.models[o.ModelID]
+	if mr != nil && m.Catalogue.Settings().Level >= labels.Level {
+		_, _, answers = mr.spec.Label(o)
+	}
+	if answers && mr != nil && mr.spec.Reward.Silence {
 		m.Book.Unrespond(mr.TenantID, mr.ID, decision.Time(silence.At), ctx.at)
 	}
 }

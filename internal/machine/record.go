@@ -1,11 +1,10 @@
 package machine
 
 import (
-	"fmt"
-
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/idempotency"
+	"github.com/praetor-engine/praetor/internal/pending"
 	"github.com/praetor-engine/praetor/internal/wire"
 )
 
@@ -59,7 +58,7 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 		return OutcomeResult{Err: errUnknownOutcome(o.Type)}
 	}
 	if o.CustomerID == "" && !o.Joined {
-		return OutcomeResult{Err: ErrNoDecision(o)}
+		return OutcomeResult{Err: pending.ErrNoDecision(o)}
 	}
 	o.Class = class
 	if o.Provisional {
@@ -67,7 +66,7 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 		return OutcomeResult{} // nothing happened that the history could have
 	}
 	if o.DecisionID != "" {
-		o.Earlier = m.Labels.Add(t.Ordinal, o.DecisionID, decision.OutcomeKind{Type: o.Type, Class: class}, ctx.at)
+		o.Earlier = m.Labels.Add(t.Ordinal, o, ctx.at, m.Catalogue.Settings().Level)
 		m.answered(ctx, t, o)
 	}
 	ctx.batch.Record(t.Ordinal, o, []byte(rec.Encoded), impression)
@@ -101,17 +100,4 @@ type OutcomeResult struct {
 	Classification decision.Classification
 	At             decision.Time
 	Duplicate      bool
-}
-
-// An outcome that names its decision needs nothing else: the node that decided knows the
-// customer, the offers and the features, and whichever node the outcome arrives at asks it.
-
-// ReasonDecisionUnknown refines the error of an outcome that needs a decision that no node
-// remembers.
-const ReasonDecisionUnknown = "decision_unknown"
-
-// ErrNoDecision refuses an outcome that cannot do without its decision.
-func ErrNoDecision(o *decision.Outcome) error {
-	return &decision.Error{Kind: decision.KindNotFound, Reason: ReasonDecisionUnknown, Msg: fmt.Sprintf(
-		"decision %.60q is not remembered (its reward window is over, its node is down, it was not in the sample, or its attributes were too large), or it did not have the offer; send modelId, customerId, offerId and attributes with the outcome", o.DecisionID)}
 }

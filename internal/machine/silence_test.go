@@ -1,11 +1,14 @@
 package machine
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/labels"
+	"github.com/praetor-engine/praetor/internal/offers"
 )
 
 // The families whose silence is learned follow from the models, as they come, change and go.
@@ -41,5 +44,45 @@ func TestSilentFamilies(t *testing.T) {
 	l.apply(encode(t, command.KindDeleteTenant, "", command.DeleteTenant{ID: "t1"}))
 	if families.Any() {
 		t.Errorf("there are silent families without models: %v", families)
+	}
+}
+
+// Clicks have no weight here. "!" marks an outcome that knows that the silence counted.
+func TestADecisionIsOneResponse(t *testing.T) {
+	const at = 1_770_000_000_000
+	for _, c := range []struct {
+		level         uint8
+		log           string
+		offers, model uint64
+	}{
+		{labels.Level, "click silence no_response!", 1, 1},
+		{labels.Level, "click silence convert!", 1, 1},
+		{labels.Level, "silence click! no_response!", 1, 1},
+		{labels.Level, "convert! silence", 1, 1},
+		{labels.Level - 1, "click silence convert!", 2, 2},
+		{labels.Level - 1, "silence click! no_response!", 1, 0},
+	} {
+		l := newLogless(t)
+		settings := catalogue.Settings{Pepper: "00", MaxHistoryRows: 1000, MaxHistoryDays: 400, MaxSummaryCustomers: 1000, MaxAnswerBytes: 1 << 20, Level: c.level}
+		l.apply(encode(t, command.KindSetSettings, "", command.SetSettings{Settings: settings}), encode(t, command.KindCreateTenant, "", command.CreateTenant{ID: "t1", Name: "t1"}))
+		l.create("m", decision.ContextualBandit, "outcomeWeights", `{"click":0}`)
+		o := outcome("dismiss", "c", "o") // one more response, as counts do not go below 0
+		o.ModelID = "m"
+		l.apply(recordCommand(o))
+		for _, step := range strings.Fields(c.log) {
+			kind, counted := strings.CutSuffix(step, "!")
+			o.DecisionID, o.Type, o.Provisional, o.Counted = "d", kind, kind == "silence", nil
+			if o.Provisional {
+				o.Type = decision.NoResponse
+			}
+			if counted {
+				o.Counted = &decision.Counted{At: at, OfferID: "o"}
+			}
+			l.apply(recordCommand(o))
+		}
+		got, model := l.m.Offers.Report("t1", offers.Query{Days: 7}, at).Total.Responses-1, l.m.Book.Life("t1", "m").Days[0].Responses-1
+		if got != c.offers || model != c.model {
+			t.Errorf("got %d responses of offers and %d of the model, want %+v", got, model, c)
+		}
 	}
 }

@@ -78,10 +78,7 @@ func (m *Machine) forget(ctx *entryContext, t *tenantRuntime, o *decision.Outcom
 	if o.IdempotencyKey != "" {
 		m.Answers.Forget(t.Ordinal, idempotency.KeyOf(t.KeyNumber(), idempotency.Outcome, o.IdempotencyKey), o.ID, ctx.steady)
 	}
-	kind := decision.OutcomeKind{Type: o.Type, Class: o.Class}
-	if o.DecisionID != "" && !slices.Contains(o.Earlier, kind) {
-		m.Labels.Remove(t.Ordinal, o.DecisionID, kind)
-	}
+	m.Labels.Remove(t.Ordinal, o)
 }
 
 // learned reports whether the model learned from an outcome when it came, or in a training

@@ -1,6 +1,7 @@
 package pending
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -221,4 +222,14 @@ func (sh *shard) drop(v *view, c *chunk, at int) {
 		delete(sh.index, hash)
 		sh.store.used.Add(-indexCost)
 	}
+}
+
+// ReasonDecisionUnknown refines the error of an outcome that needs a decision that no node
+// remembers.
+const ReasonDecisionUnknown = "decision_unknown"
+
+// ErrNoDecision refuses an outcome that cannot do without its decision.
+func ErrNoDecision(o *decision.Outcome) error {
+	return &decision.Error{Kind: decision.KindNotFound, Reason: ReasonDecisionUnknown, Msg: fmt.Sprintf(
+		"decision %.60q is not remembered (its reward window is over, its node is down, it was not in the sample, or its attributes were too large), or it did not have the offer; send modelId, customerId, offerId and attributes with the outcome", o.DecisionID)}
 }

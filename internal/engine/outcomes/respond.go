@@ -11,6 +11,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/pending"
 	"github.com/praetor-engine/praetor/internal/wire"
 )
 
@@ -164,7 +165,7 @@ func (s *Outcomes) proposeOutcomes(ctx context.Context, w *core.Write, outcomes 
 // when its decision was still known.
 func checkOutcome(o *decision.Outcome, now decision.Time) error {
 	if o.CustomerID == "" && o.DecisionID != "" && !o.Joined && o.IdempotencyKey == "" {
-		return machine.ErrNoDecision(o)
+		return pending.ErrNoDecision(o)
 	}
 	var p decision.Problems
 	for _, f := range [...]struct {

@@ -140,7 +140,7 @@ func TestDamagedFilesAreRefused(t *testing.T) {
 
 func TestAnotherNodeIsAskedOnce(t *testing.T) {
 	s, all := filled(t, 100)
-	question := AppendQuestions(nil, 1, "t1", []Question{{all[3].ID, ""}, {"nobody's", ""}, {all[7].ID, "offer-3"}})
+	question := AppendQuestions(nil, 1, "t1", []Question{{ID: all[3].ID}, {ID: "nobody's"}, {ID: all[7].ID, OfferID: "offer-3"}})
 	answer, err := s.Answer(string(question))
 	if err != nil {
 		t.Fatal(err)

@@ -27,18 +27,26 @@ type Match struct {
 
 	// Counted is set when the decision's silence counted provisionally.
 	Counted *decision.Counted
+	// Ambiguous: a decision of another family fits the outcome as well.
+	Ambiguous bool
 }
 
-// Find returns a decision with one of its offers, for an outcome that is to be recorded: the
-// first offer without an offerID. ok is false when the decision is not remembered, or has no such
-// offer. Until Label is called, the decision's silence does not begin to count.
+// Find is Seek for an outcome that names only its decision and its offer.
 func (s *Store) Find(tenant uint32, tenantID, id, offerID string) (m Match, ok bool) {
-	s.mark(tenant, tenantID, id, func(v *view, flags *byte) {
-		if m, ok = v.match(offerID, s.node); ok {
+	m = s.Seek(tenant, tenantID, &Question{ID: id, OfferID: offerID})
+	return m, m.ID != ""
+}
+
+// Seek returns a decision with one of its offers, for an outcome that is to be recorded: the
+// first offer without an OfferID. It has no ID when the decision is not remembered, or has no such
+// offer. Until Label is called, the decision's silence does not begin to count.
+func (s *Store) Seek(tenant uint32, tenantID string, q *Question) (best Match) {
+	s.mark(tenant, tenantID, q.ID, func(v view, flags *byte) {
+		if m, ok := v.match(q.OfferID, s.node); ok && q.Choose(&best, &m) {
 			*flags = withComing(*flags)
 		}
 	})
-	return m, ok
+	return best
 }
 
 // withComing counts one more outcome that is on its way.
@@ -50,10 +58,10 @@ func withComing(flags byte) byte {
 }
 
 // Label says that a decision had an outcome at a time, and whether it was a success. When all,
-// which is called with the decision's family, says that it labelled the decision for all who
+// which is called with each family that has the id, says that it labelled the decision for all who
 // learn from silence, the end of the window means nothing any more.
 func (s *Store) Label(tenant uint32, tenantID, id string, at decision.Time, success bool, all func(family string) bool) {
-	s.mark(tenant, tenantID, id, func(v *view, flags *byte) {
+	s.mark(tenant, tenantID, id, func(v view, flags *byte) {
 		if *flags >= oneComing {
 			*flags -= oneComing
 		}
@@ -67,17 +75,13 @@ func (s *Store) Label(tenant uint32, tenantID, id string, at decision.Time, succ
 	})
 }
 
-// mark has f change the flags of a decision, if it is remembered.
-func (s *Store) mark(tenant uint32, tenantID, id string, f func(v *view, flags *byte)) {
+// mark has f change the flags of the decisions with an id.
+func (s *Store) mark(tenant uint32, tenantID, id string, f func(v view, flags *byte)) {
 	hash := hashOf(tenant, id)
 	sh := &s.shards[hash%shardCount]
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	if v, at, ok := sh.find(hash, tenantID, id); ok {
-		c := sh.chunks[at.slot]
-		_, flags, _ := c.head(int(at.at))
-		f(&v, &c.data[flags])
-	}
+	sh.each(hash, tenantID, id, f)
 }
 
 // Erase forgets the decisions of a customer: nothing of the customer stays in memory, and
@@ -173,9 +177,7 @@ func (sh *shard) silent(v *view, c *chunk, at int, asks func(tenantID, family st
 	if v.flags&flagLabeled != 0 {
 		return m, false
 	}
-	var text [64]byte
-	hash := hashOf(v.tenant, v.appendID(text[:0], sh.store.node))
-	if sh.index[hash] != (place{c.slot, uint32(at)}) {
+	if !sh.knows(v, c, at) {
 		return m, false // a later decision has the id
 	}
 	if !asks(v.tenantID, v.family()) {
@@ -217,11 +219,7 @@ func (sh *shard) forget(c *chunk, at int) {
 // drop takes a decision from the index, unless a later one has its id.
 func (sh *shard) drop(v *view, c *chunk, at int) {
 	var text [64]byte
-	hash := hashOf(v.tenant, v.appendID(text[:0], sh.store.node))
-	if sh.index[hash] == (place{c.slot, uint32(at)}) {
-		delete(sh.index, hash)
-		sh.store.used.Add(-indexCost)
-	}
+	sh.unlink(hashOf(v.tenant, v.appendID(text[:0], sh.store.node)), place{c.slot, uint32(at)})
 }
 
 // ReasonDecisionUnknown refines the error of an outcome that needs a decision that no node

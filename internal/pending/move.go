@@ -37,10 +37,11 @@ func (s *Store) AppendTenant(b []byte, tenantID string, part int) []byte {
 	return b
 }
 
-// knows reports whether a decision is the latest with its id, and was not erased.
+// knows reports whether a decision is the latest of its family with its id, and was not erased.
 func (sh *shard) knows(v *view, c *chunk, at int) bool {
 	var text [64]byte
-	return sh.index[hashOf(v.tenant, v.appendID(text[:0], sh.store.node))] == place{c.slot, uint32(at)}
+	_, ok := sh.indexed(hashOf(v.tenant, v.appendID(text[:0], sh.store.node)), place{c.slot, uint32(at)})
+	return ok
 }
 
 func (v *view) appendAll(b []byte, window decision.Time, node uint32) []byte {
@@ -115,17 +116,13 @@ func (d *Moved) Append(b []byte) []byte {
 // Take remembers decisions that came from another cluster, but for those that are known.
 func (s *Store) Take(all []Moved) {
 	for i := range all {
-		if d := &all[i]; !s.has(d.Tenant, d.TenantID, d.ID) {
+		if d := &all[i]; !s.has(&d.Decision) {
 			s.remember(&d.Decision, d.flags, true)
 		}
 	}
 }
 
-func (s *Store) has(tenant uint32, tenantID, id string) bool {
-	hash := hashOf(tenant, id)
-	sh := &s.shards[hash%shardCount]
-	sh.mu.Lock()
-	defer sh.mu.Unlock()
-	_, _, ok := sh.find(hash, tenantID, id)
+func (s *Store) has(d *Decision) (ok bool) {
+	s.mark(d.Tenant, d.TenantID, d.ID, func(v view, _ *byte) { ok = ok || v.family() == d.Family })
 	return ok
 }

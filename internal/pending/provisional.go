@@ -161,13 +161,17 @@ func (p *pass) counts(sh *shard, v *view, at place, stage int) bool {
 		p.shares[d] = shares
 	}
 	// The highest bits say whether the decision is in the sample, the lowest in which shard.
-	return float64(uint32(hash>>8))/(1<<32) < shares[stage] && sh.index[hash] == at
+	return float64(uint32(hash>>8))/(1<<32) < shares[stage] && sh.knows(v, v.chunk, int(at.at))
 }
 
 // Uncount takes back that the silence of decisions counts: it could not be recorded.
 func (s *Store) Uncount(all []Match) {
 	for i := range all {
 		m := &all[i]
-		s.mark(m.Tenant, m.TenantID, m.ID, func(_ *view, flags *byte) { *flags &^= flagCounted })
+		s.mark(m.Tenant, m.TenantID, m.ID, func(v view, flags *byte) {
+			if v.family() == m.Family {
+				*flags &^= flagCounted
+			}
+		})
 	}
 }

@@ -137,7 +137,7 @@ func TestCountedDecisions(t *testing.T) {
 		if !ok || got.OfferID != "offer-2" || got.Counted == nil || got.Counted.OfferID != "offer-0" || got.Counted.At != int64(start+1000) || len(got.Counted.OfferAttributes) != 2 {
 			t.Fatalf("the outcome of a decision whose silence counted finds %+v", got)
 		}
-		answer, err := s.Answer(string(AppendQuestions(nil, 1, "t1", []Question{{m.ID, "offer-2"}})))
+		answer, err := s.Answer(string(AppendQuestions(nil, 1, "t1", []Question{{ID: m.ID, OfferID: "offer-2"}})))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,6 +1,7 @@
 package pending
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/command"
@@ -11,15 +12,65 @@ import (
 // An outcome may arrive at a node that did not decide. That one asks for all decisions
 // that a request names at once. A question is the tenant's number and id, a count, and per
 // decision its id and the offer's; the answer has for each what is known: nothing, the
-// match, or the match and that its silence counted.
+// match, or the match and that its silence counted. Hints may follow the question: per decision the
+// customer, the model, its family and the key's families. Only then may a match be ambiguous.
 const (
 	unknown = iota
 	matched
 	matchedCounted
+	matchedAmbiguous
 )
 
-// Question is one decision that another node is asked for.
-type Question struct{ ID, OfferID string }
+// Question says which decision an outcome means. Families may use the same id for their decisions.
+type Question struct {
+	ID, OfferID string
+	// The hints, each empty where the outcome does not say.
+	CustomerID, ModelID string
+	Family              string   // of the model
+	Families            []string // without a model: those that the key is limited to
+}
+
+// fit says how well a decision fits, 0: not at all. The family counts more than the customer.
+func (q *Question) fit(m *Match) (fit int) {
+	if m.ID == "" {
+		return 0
+	}
+	if q.Family == "" && len(q.Families) == 0 || q.Family == m.Family || slices.Contains(q.Families, m.Family) || q.ModelID == m.ModelID {
+		fit = 2
+	} else if _, unique := decision.ParseDecisionID(m.ID); !unique {
+		return 0
+	}
+	if q.CustomerID != "" && q.CustomerID == m.CustomerID {
+		fit++
+	}
+	return fit + 1
+}
+
+// Choose replaces best by m if that fits better, and reports whether it did.
+func (q *Question) Choose(best, m *Match) bool {
+	was, is := q.fit(best), q.fit(m)
+	if is > was {
+		*best = *m
+	} else if is == was && is > 0 && (m.Ambiguous || m.Family != best.Family) {
+		best.Ambiguous = true
+	}
+	return is > was
+}
+
+// LevelHints is the level of the builds that read hints.
+const LevelHints = 8
+
+// AppendHints appends the hints to a question.
+func AppendHints(b []byte, asked []Question) []byte {
+	for _, q := range asked {
+		b = wire.AppendString(wire.AppendString(wire.AppendString(b, q.CustomerID), q.ModelID), q.Family)
+		b = wire.AppendUvarint(b, uint64(len(q.Families)))
+		for _, family := range q.Families {
+			b = wire.AppendString(b, family)
+		}
+	}
+	return b
+}
 
 // AppendQuestions appends the question for decisions of a tenant.
 func AppendQuestions(b []byte, tenant uint32, tenantID string, asked []Question) []byte {
@@ -35,13 +86,24 @@ func AppendQuestions(b []byte, tenant uint32, tenantID string, asked []Question)
 func (s *Store) Answer(question string) ([]byte, error) {
 	r := wire.NewReader(question)
 	tenant, tenantID := uint32(r.Uvarint()), r.String()
+	asked := make([]Question, r.Count(2))
+	for i := range asked {
+		asked[i] = Question{ID: r.String(), OfferID: r.String()}
+	}
+	hints := r.Len() > 0
 	var b []byte
-	for range r.Count(2) {
-		id, offerID := r.String(), r.String()
-		m, ok := s.Find(tenant, tenantID, id, offerID)
-		switch {
-		case !ok:
+	for _, q := range asked {
+		if hints {
+			q.CustomerID, q.ModelID, q.Family = r.String(), r.String(), r.String()
+			for range r.Count(1) {
+				q.Families = append(q.Families, r.String())
+			}
+		}
+		switch m := s.Seek(tenant, tenantID, &q); {
+		case m.ID == "":
 			b = append(b, unknown)
+		case m.Ambiguous && hints:
+			b = m.append(append(b, matchedAmbiguous))
 		case m.Counted == nil:
 			b = m.append(append(b, matched))
 		default:
@@ -60,6 +122,7 @@ func ReadAnswer(answer string, count int) ([]Match, error) {
 		known := r.Byte()
 		if known != unknown {
 			all[i] = readMatch(&r)
+			all[i].Ambiguous = known == matchedAmbiguous
 		}
 		if known == matchedCounted {
 			all[i].Counted = command.ReadCounted(&r)

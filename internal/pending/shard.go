@@ -11,8 +11,9 @@ import (
 type shard struct {
 	mu     sync.Mutex
 	store  *Store
-	index  map[uint64]place
-	chunks []*chunk // by slot; nil: free
+	index  map[uint64]place // the newest decision with an id
+	older  map[place]place  // the next one with the same id, which is of another family
+	chunks []*chunk         // by slot; nil: free
 	queues []*queue
 	spare  *chunk // the last one that was given back
 	_      [64]byte
@@ -57,10 +58,11 @@ func (sh *shard) put(hash uint64, window decision.Time, moved bool, r *record, u
 
 // enter makes a decision known that lies in a chunk.
 func (sh *shard) enter(hash uint64, at place, size int, u *usage) {
-	if _, again := sh.index[hash]; !again {
-		sh.store.used.Add(indexCost)
+	if _, again := sh.index[hash]; again {
+		sh.displace(hash, at)
 	}
 	sh.index[hash] = at
+	sh.store.used.Add(indexCost)
 	sh.store.count.Add(1)
 	u.bytes.Add(costOf(size))
 }
@@ -120,13 +122,63 @@ func (sh *shard) remove(c *chunk) {
 	}
 }
 
-// find returns the place of a decision, which lies in a chunk.
-func (sh *shard) find(hash uint64, tenantID, id string) (v view, at place, ok bool) {
-	at, ok = sh.index[hash]
-	if !ok {
-		return v, at, false
+// maxNamesakes bounds the families that have a decision with one id; the oldest makes room.
+const maxNamesakes = 64
+
+// displace puts a decision before the others with its id. It replaces that of its own family.
+func (sh *shard) displace(hash uint64, by place) {
+	newest, n := sh.view(by), 0
+	for at, ok := sh.index[hash]; ok; at, ok = sh.older[at] {
+		n++
+		if v := sh.view(at); v.family() == newest.family() || n == maxNamesakes {
+			sh.unlink(hash, at)
+			break
+		}
 	}
-	v = viewOf(sh.chunks[at.slot], int(at.at))
+	if next, ok := sh.index[hash]; ok {
+		sh.older[by] = next
+	}
+}
+
+// indexed reports whether a decision is neither replaced nor erased, and which one leads to it. No
+// decision has the zero place: a chunk begins with a part.
+func (sh *shard) indexed(hash uint64, wanted place) (newer place, ok bool) {
+	at, ok := sh.index[hash]
+	for ; ok && at != wanted; at, ok = sh.older[at] {
+		newer = at
+	}
+	return newer, ok
+}
+
+// unlink takes a decision from the index, if it is there.
+func (sh *shard) unlink(hash uint64, at place) {
+	newer, ok := sh.indexed(hash, at)
+	if !ok {
+		return
+	}
+	switch next, more := sh.older[at]; {
+	case newer == place{} && more:
+		sh.index[hash] = next
+	case newer == place{}:
+		delete(sh.index, hash)
+	case more:
+		sh.older[newer] = next
+	default:
+		delete(sh.older, newer)
+	}
+	delete(sh.older, at)
+	sh.store.used.Add(-indexCost)
+}
+
+func (sh *shard) view(at place) view { return viewOf(sh.chunks[at.slot], int(at.at)) }
+
+// each calls f with the decisions that have an id, the newest first.
+func (sh *shard) each(hash uint64, tenantID, id string, f func(v view, flags *byte)) {
 	var text [64]byte
-	return v, at, v.tenantID == tenantID && string(v.appendID(text[:0], sh.store.node)) == id
+	for at, ok := sh.index[hash]; ok; at, ok = sh.older[at] {
+		if v := sh.view(at); v.tenantID == tenantID && string(v.appendID(text[:0], sh.store.node)) == id {
+			_, flags, _ := v.chunk.head(int(at.at))
+			f(v, &v.chunk.data[flags])
+		}
+	}
 }

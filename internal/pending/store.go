@@ -91,7 +91,7 @@ func New(options Options) *Store {
 	s := &Store{options: options, node: decision.NodeNumber(options.Node), delays: map[familyKey]*delays{}}
 	s.encode.New = func() any { return new(record) }
 	for i := range s.shards {
-		s.shards[i].store, s.shards[i].index = s, map[uint64]place{}
+		s.shards[i].store, s.shards[i].index, s.shards[i].older = s, map[uint64]place{}, map[place]place{}
 	}
 	return s
 }

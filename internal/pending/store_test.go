@@ -262,3 +262,29 @@ func BenchmarkRemember(b *testing.B) {
 	st := s.Stats()
 	b.ReportMetric(float64(st.Bytes)/float64(max(st.Decisions, 1)), "B/decision")
 }
+
+// Decisions with few ids come, are replaced and end in any order. A map is the reference.
+func TestFamiliesShareIDs(t *testing.T) {
+	s, rng := New(Options{Bytes: 64 << 20, TenantBytes: 64 << 20}), rand.New(rand.NewPCG(1, 2))
+	open := map[[2]string]*Decision{}
+	for at := range decision.Time(3000) {
+		if d := newDecision(s, at, rng); at < 2900 {
+			d.ID, d.Family, d.Window = fmt.Sprint(rng.IntN(3)), fmt.Sprint(rng.IntN(5)), decision.Time(5<<rng.IntN(3))
+			s.Remember(d)
+			open[[2]string{d.ID, d.Family}] = d
+		}
+		for due, ok := s.Due(at, everybody); ok; due, ok = s.Due(at, everybody) {
+			for _, m := range due.Silent {
+				wantMatch(t, m, open[[2]string{m.ID, m.Family}], 0)
+				delete(open, [2]string{m.ID, m.Family})
+			}
+			s.Done(due)
+		}
+		for _, d := range open {
+			wantMatch(t, s.Seek(1, "t1", &Question{ID: d.ID, Families: []string{d.Family}}), d, 0)
+		}
+	}
+	if got := s.Stats().Bytes; got != 0 || len(open) != 0 {
+		t.Errorf("got %d bytes and %d decisions without silence, want none", got, len(open))
+	}
+}

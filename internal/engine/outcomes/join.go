@@ -6,6 +6,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/history"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/pending"
@@ -15,50 +16,87 @@ import (
 // other questions of nodes are JSON.
 const AskDecisions = 1
 
+// search is that of an outcome for its decision.
+type search struct {
+	pending.Question
+	outcome *decision.Outcome
+	best    pending.Match
+}
+
+// certain reports whether the decision is found, and no other node needs to be asked for one of
+// another family.
+func (q *search) certain() bool {
+	_, unique := decision.ParseDecisionID(q.ID)
+	return q.best.ID != "" && (unique || q.Family != "" || len(q.Families) == 1 || q.CustomerID != "" && q.CustomerID == q.best.CustomerID)
+}
+
+var errAmbiguous = &decision.Error{Kind: decision.KindConflict, Reason: "decision_ambiguous", Msg: "several families have a decision with this decisionId; send modelId with the outcome"}
+
 // join completes outcomes by their decisions: what an outcome brings itself wins. It returns
-// those whose decision is of a family that the key is not limited to; they are left as they are.
-func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, scope *catalogue.KeyScope, outcomes []machine.OutcomeInput) (foreign []*decision.Outcome) {
-	var elsewhere []*decision.Outcome
+// the errors of those that may not have the decision; they are left as they are.
+func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, scope *catalogue.KeyScope, outcomes []machine.OutcomeInput) (refused map[*decision.Outcome]error) {
+	take := func(q *search) {
+		if err := q.take(scope); err != nil {
+			if refused == nil {
+				refused = map[*decision.Outcome]error{}
+			}
+			refused[q.outcome] = err
+		}
+	}
+	var elsewhere []search
 	for i := range outcomes {
 		o := &outcomes[i].Outcome
 		if o.ModelID != "" {
 			o.ModelID = s.registry.ModelID(t.ID, o.ModelID)
+			if mr, err := s.Machine.Directory.Find(t.ID, o.ModelID); err == nil {
+				setMissing(&o.Family, mr.Record().Family)
+			}
 		}
 		if o.DecisionID == "" {
 			continue
 		}
-		if m, ok := s.pending.Find(t.Ordinal, t.ID, o.DecisionID, o.OfferID); !ok {
-			elsewhere = append(elsewhere, o)
-		} else if scope.HasFamily(m.Family) {
-			complete(o, &m)
+		q := search{Question: questionOf(o, scope), outcome: o}
+		if q.best = s.pending.Seek(t.Ordinal, t.ID, &q.Question); q.certain() {
+			take(&q)
 		} else {
-			foreign = append(foreign, o)
+			elsewhere = append(elsewhere, q)
 		}
 	}
 	if len(elsewhere) > 0 {
-		for o, m := range s.askElsewhere(ctx, t, elsewhere) {
-			if scope.HasFamily(m.Family) {
-				complete(o, m)
-			} else {
-				foreign = append(foreign, o)
-			}
-		}
+		s.askElsewhere(ctx, t, elsewhere)
 	}
-	for i := range outcomes {
-		o := &outcomes[i].Outcome
-		if o.Lost() {
+	for i := range elsewhere {
+		take(&elsewhere[i])
+		if o := elsewhere[i].outcome; o.Lost() {
 			s.Lost.Add(1)
 			if o.ModelID == "" && scope == nil {
 				o.Family = s.recordedFamily(t, o)
 			}
 		}
-		if o.Family == "" && o.ModelID != "" {
-			if mr, err := s.Machine.Directory.Find(t.ID, o.ModelID); err == nil {
-				o.Family = mr.Record().Family
-			}
-		}
 	}
-	return foreign
+	return refused
+}
+
+func questionOf(o *decision.Outcome, scope *catalogue.KeyScope) pending.Question {
+	q := pending.Question{ID: o.DecisionID, OfferID: o.OfferID, CustomerID: o.CustomerID, ModelID: o.ModelID, Family: o.Family}
+	if scope != nil && o.Family == "" {
+		q.Families = scope.Families
+	}
+	return q
+}
+
+// take completes the outcome by the decision that was found, if any.
+func (q *search) take(scope *catalogue.KeyScope) error {
+	switch {
+	case q.best.ID == "":
+	case !scope.HasFamily(q.best.Family):
+		return core.ErrScope
+	case q.best.Ambiguous:
+		return errAmbiguous
+	default:
+		complete(q.outcome, &q.best)
+	}
+	return nil
 }
 
 // recordedFamily returns the family of a decision that is not remembered any more, from its silence
@@ -103,9 +141,8 @@ func setMissing(field *string, value string) {
 // askElsewhere asks the nodes that decided, each once for all outcomes. A decision whose
 // id the engine did not make may be any node's; its outcome is worth asking for when it
 // lacks something. So may one that was made in the cluster that the tenant came from.
-func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, outcomes []*decision.Outcome) map[*decision.Outcome]*pending.Match {
+func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, all []search) {
 	var asking sync.WaitGroup
-	answers := make(map[*decision.Outcome]*pending.Match)
 	var mu sync.Mutex
 	members := s.Node.Status().Members
 	numbers := map[uint32]bool{}
@@ -114,11 +151,12 @@ func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, outcome
 	}
 	for _, member := range members {
 		number := decision.NodeNumber(member.ID)
-		var asked []*decision.Outcome
-		for _, o := range outcomes {
+		var asked []*search
+		for i := range all {
+			o := all[i].outcome
 			id, own := decision.ParseDecisionID(o.DecisionID)
 			if own && (id.Node == number || !numbers[id.Node] && t.Origin.Number != 0) || !own && (o.CustomerID == "" || len(o.Attributes) == 0) {
-				asked = append(asked, o)
+				asked = append(asked, &all[i])
 			}
 		}
 		if len(asked) == 0 || member.ID == s.NodeID {
@@ -129,24 +167,25 @@ func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, outcome
 			mu.Lock()
 			defer mu.Unlock()
 			for i := range matches {
-				if matches[i].ID != "" {
-					answers[asked[i]] = &matches[i]
-				}
+				asked[i].Choose(&asked[i].best, &matches[i])
 			}
 		})
 	}
 	asking.Wait()
-	return answers
 }
 
 // askDecisions asks one node for the decisions of outcomes. One that does not answer
 // remembers none: it is down, and with it what it knew.
-func (s *Outcomes) askDecisions(ctx context.Context, t catalogue.Tenant, member string, outcomes []*decision.Outcome) []pending.Match {
-	questions := make([]pending.Question, len(outcomes))
-	for i, o := range outcomes {
-		questions[i] = pending.Question{ID: o.DecisionID, OfferID: o.OfferID}
+func (s *Outcomes) askDecisions(ctx context.Context, t catalogue.Tenant, member string, asked []*search) []pending.Match {
+	questions := make([]pending.Question, len(asked))
+	for i, q := range asked {
+		questions[i] = q.Question
 	}
-	reply, err := s.Node.AskMember(ctx, member, pending.AppendQuestions([]byte{AskDecisions}, t.Ordinal, t.ID, questions))
+	question := pending.AppendQuestions([]byte{AskDecisions}, t.Ordinal, t.ID, questions)
+	if s.hasLevel(pending.LevelHints) {
+		question = pending.AppendHints(question, questions)
+	}
+	reply, err := s.Node.AskMember(ctx, member, question)
 	if err == nil {
 		var matches []pending.Match
 		if matches, err = pending.ReadAnswer(string(reply), len(questions)); err == nil {

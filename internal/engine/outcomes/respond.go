@@ -3,7 +3,6 @@ package outcomes
 import (
 	"context"
 	"fmt"
-	"slices"
 	"unicode/utf8"
 
 	"github.com/praetor-engine/praetor/internal/admission"
@@ -39,7 +38,7 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 	if err != nil {
 		return dst, core.Receipt{}, err
 	}
-	foreign := s.join(ctx, t, w.Principal.Scope, outcomes)
+	refused := s.join(ctx, t, w.Principal.Scope, outcomes)
 	from := len(dst)
 	valid := 0
 	for i := range outcomes {
@@ -48,7 +47,9 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 			o.At = int64(now)
 		}
 		err := checkOutcome(&o.Outcome, now)
-		if slices.Contains(foreign, &o.Outcome) || err == nil && !s.mayTeach(&w.Principal, o.ModelID) {
+		if refusal := refused[&o.Outcome]; refusal != nil {
+			err = refusal
+		} else if err == nil && !s.mayTeach(&w.Principal, o.ModelID) {
 			err = core.ErrScope
 		}
 		if err == nil {

@@ -46,10 +46,7 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 // reportLoss replicates that this node lost decisions, and reports whether it did. It waits for the
 // cluster's level: the command would end the time in which an upgrade can be rolled back.
 func (s *Outcomes) reportLoss(ctx context.Context, through, started decision.Time) bool {
-	s.Machine.RLock()
-	level := s.Machine.Catalogue.Settings().Level
-	s.Machine.RUnlock()
-	if level < loss.Level {
+	if !s.hasLevel(loss.Level) {
 		return false
 	}
 	lost := loss.Loss{Node: decision.NodeNumber(s.NodeID), Through: through, Started: started}
@@ -72,7 +69,7 @@ func (s *Outcomes) ProposeSilence(ctx context.Context, due *pending.Due) error {
 		}
 		s.Silent.Add(1)
 		if m := &due.Silent[i]; failure != nil {
-			s.pending.Label(m.Tenant, m.TenantID, m.ID, m.At+due.Window, false, func(string) bool { return true })
+			s.pending.Label(m.Tenant, m.TenantID, m.ID, m.At+due.Window, false, func(family string) bool { return family == m.Family })
 		}
 	}
 	return failure

@@ -96,11 +96,29 @@ func New(options Options) *Store {
 	return s
 }
 
-// NewID appends the id of a decision that this node makes now to dst. It says which
-// node to ask for the decision.
-func (s *Store) NewID(dst []byte, at decision.Time, rng *rand.Rand) []byte {
-	return decision.NewDecisionID(s.node, at, rng).Append(dst)
+// NewID appends the id of a decision that this node makes now to dst. It says which node to ask
+// for the decision, and ends in the mark of the family. That leaves 40 random bits for a second
+// of a node, so an id that is in use is drawn again.
+func (s *Store) NewID(dst []byte, tenant uint32, family string, at decision.Time, rng *rand.Rand) []byte {
+	draw := func() []byte {
+		id := decision.NewDecisionID(s.node, at, rng)
+		id.Random = id.Random&^0xffff | uint64(Mark(family))
+		return id.Append(dst)
+	}
+	text := draw()
+	hash := hashOf(tenant, text[len(dst):])
+	sh := &s.shards[hash%shardCount]
+	sh.mu.Lock()
+	_, used := sh.index[hash]
+	sh.mu.Unlock()
+	if used {
+		return draw()
+	}
+	return text
 }
+
+// Mark returns the lowest 16 bits of the ids of a family's decisions.
+func Mark(family string) uint16 { return uint16(hashOf(0, family)) }
 
 // Remember keeps a decision until its window ends. It copies what it keeps, waits for
 // nothing but a short lock, and does not allocate in the steady state. When memory runs

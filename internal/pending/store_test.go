@@ -18,7 +18,7 @@ func everybody(string, string) bool { return true }
 // newDecision makes a decision of four offers with two attributes, as a client would.
 func newDecision(s *Store, at decision.Time, rng *rand.Rand) *Decision {
 	d := &Decision{
-		ID: string(s.NewID(nil, at, rng)), TenantID: "t1", Tenant: 1, At: at, Window: hour,
+		ID: string(s.NewID(nil, 1, "next-best-offer", at, rng)), TenantID: "t1", Tenant: 1, At: at, Window: hour,
 		ModelID: "m1", ChannelID: "web", Family: "next-best-offer", Version: 3, CustomerID: fmt.Sprintf("C%d", rng.IntN(1e6)),
 		Row: decision.Row{
 			{Name: "age", Kind: decision.Number, Num: float64(rng.IntN(80))}, {Name: "balance", Kind: decision.Number, Num: rng.NormFloat64()},
@@ -232,7 +232,7 @@ func TestRememberDoesNotAllocate(t *testing.T) {
 	id := make([]byte, 0, 64)
 	n := testing.AllocsPerRun(20_000, func() {
 		d.At++
-		id = s.NewID(id[:0], d.At, rng)
+		id = s.NewID(id[:0], 1, d.Family, d.At, rng)
 		d.ID = string(id) // the one allocation
 		s.Remember(d)
 	})
@@ -250,7 +250,7 @@ func BenchmarkRemember(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		d.At++
-		id = s.NewID(id[:0], d.At, rng)
+		id = s.NewID(id[:0], 1, d.Family, d.At, rng)
 		d.ID = string(id)
 		s.Remember(d)
 		if d.At%4096 == 0 {
@@ -286,5 +286,14 @@ func TestFamiliesShareIDs(t *testing.T) {
 	}
 	if got := s.Stats().Bytes; got != 0 || len(open) != 0 {
 		t.Errorf("got %d bytes and %d decisions without silence, want none", got, len(open))
+	}
+}
+
+func TestAnIDInUseIsDrawnAgain(t *testing.T) {
+	s := New(Options{Bytes: 1 << 20, TenantBytes: 1 << 20})
+	d := newDecision(s, 1, rand.New(rand.NewPCG(1, 2)))
+	s.Remember(d)
+	if got := newDecision(s, 1, rand.New(rand.NewPCG(1, 2))).ID; got == d.ID {
+		t.Errorf("got %s twice", got)
 	}
 }

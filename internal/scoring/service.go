@@ -153,7 +153,7 @@ func (s *Service) name(req *Request, a *Answer, ranking bool) (served string) {
 	if a.DecisionID != "" || !ranking && a.target.Log == nil {
 		return a.DecisionID
 	}
-	a.newID = s.config.Pending.NewID(a.newID[:0], req.At, req.Rand)
+	a.newID = s.config.Pending.NewID(a.newID[:0], a.target.Ordinal, a.target.Family, req.At, req.Rand)
 	a.DecisionID = alias(a.newID)
 	if req.CustomerID != "" {
 		return ""

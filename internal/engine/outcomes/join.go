@@ -1,6 +1,7 @@
 package outcomes
 
 import (
+	"cmp"
 	"context"
 	"sync"
 
@@ -70,7 +71,7 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, scope *catalogu
 		if o := elsewhere[i].outcome; o.Lost() {
 			s.Lost.Add(1)
 			if o.ModelID == "" && scope == nil {
-				o.Family = s.recordedFamily(t, o)
+				o.Family = cmp.Or(s.recordedFamily(t, o), s.marks.family(&s.Machine.Directory, t.ID, o.DecisionID))
 			}
 		}
 	}
@@ -100,7 +101,7 @@ func (q *search) take(scope *catalogue.KeyScope) error {
 }
 
 // recordedFamily returns the family of a decision that is not remembered any more, from its silence
-// or another outcome among the customer's newest. Without it a late outcome teaches every family.
+// or another outcome among the customer's newest.
 func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome) string {
 	const newest = 100
 	if o.CustomerID == "" {

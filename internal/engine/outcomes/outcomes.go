@@ -23,6 +23,7 @@ type Outcomes struct {
 	pending     *pending.Store // the decisions of this node that wait for their outcomes
 	progress    *pending.Progress
 	decisions   *decisionlog.Log
+	marks       marks
 	level       atomic.Uint32 // the log has at least this one
 }
 

@@ -674,10 +674,14 @@ func (c *Catalogue) dropInactive(t *tenant, at decision.Time) {
 // LoseSilence notes at a time that a node lost the silence of the windows that end after through.
 // Experiments leave out all decisions that were open, as after a pause. Their early successes
 // alone would favour the variant whose customers answer sooner.
-func (c *Catalogue) LoseSilence(through, at decision.Time) {
+// With an id it concerns that experiment alone, unless it has begun to count since through.
+func (c *Catalogue) LoseSilence(through, at decision.Time, id string) {
 	for _, t := range c.tenants {
 		for _, x := range t.active {
-			if x.dropOpen(min(through, at)) {
+			if id != "" && (x.ID != id || x.from > through) {
+				continue
+			}
+			if x.dropOpen(min(through, at)) || id != "" {
 				x.from = at + 1000 // from the next second on
 			}
 		}

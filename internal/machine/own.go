@@ -85,7 +85,9 @@ func (e *entry) Events(tenant string) event.View { return e.m.Events.View(tenant
 
 func (e *entry) Emit(tenant string, d event.Draft) { e.m.emit(e.ctx, tenant, []event.Draft{d}) }
 
-func (e *entry) LoseSilence(through decision.Time) { e.m.Catalogue.LoseSilence(through, e.ctx.at) }
+func (e *entry) LoseSilence(through decision.Time, experimentID string) {
+	e.m.Catalogue.LoseSilence(through, e.ctx.at, experimentID)
+}
 
 func (e *entry) Record(tenant, action string, about *part.Entity, id string, do func() bool) bool {
 	of, owner := audited(about), *e.ctx.header

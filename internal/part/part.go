@@ -137,7 +137,8 @@ type Machine interface {
 	// entity, and reports the same. It is for changes that Audited cannot declare.
 	Record(tenantID, action string, e *Entity, id string, do func() (changed bool)) bool
 	// LoseSilence has experiments leave out the decisions that were open at a time, or made since.
-	LoseSilence(through decision.Time)
+	// With an experiment's id it is that one alone.
+	LoseSilence(through decision.Time, experimentID string)
 }
 
 // Nothing is the answer of a command whose success says it all.

@@ -32,6 +32,19 @@ type Loss struct {
 	TenantID string `json:"tenantId,omitempty"`
 }
 
+// KindAbsence is the kind of the command that an Absence is, LevelAbsence its level.
+const (
+	KindAbsence  command.Kind = 89
+	LevelAbsence              = 8
+)
+
+// Absence says that an experiment cannot wait any longer for the silence of a node that is away. It
+// is not stored: the node may come back with its decisions.
+type Absence struct {
+	ExperimentID string        `json:"experimentId" since:"8"`
+	Since        decision.Time `json:"since"`
+}
+
 // Has reports whether the decision of an outcome was open during one of the losses. window is the
 // decision's reward window.
 func Has(all []Loss, o *decision.Outcome, window decision.Time) bool {
@@ -85,12 +98,17 @@ func (s *List) Name() string { return "losses" }
 func (s *List) Commands() []part.Command {
 	report := func(e *part.Entry, l Loss) (part.Nothing, error) {
 		if !slices.Contains(s.all, l) {
-			e.Machine.LoseSilence(l.Through)
+			e.Machine.LoseSilence(l.Through, "")
 		}
 		s.add(l)
 		return part.Nothing{}, nil
 	}
-	return []part.Command{part.On(KindReport, report, part.Silent("says what happened to a node"))}
+	absent := func(e *part.Entry, a Absence) (part.Nothing, error) {
+		e.Machine.LoseSilence(a.Since, a.ExperimentID)
+		return part.Nothing{}, nil
+	}
+	silent := part.Silent("says what happened to a node")
+	return []part.Command{part.On(KindReport, report, silent), part.On(KindAbsence, absent, silent)}
 }
 
 // Capture implements part.Part.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/outcomes"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/scoring"
@@ -83,4 +84,32 @@ func TestAnExperimentAfterACrash(t *testing.T) {
 	if v := n.resultsAt(x.ID, later).Variants[0]; v.Samples != 300 || v.Positives != 30 {
 		t.Errorf("got %d successes of %d, want 30 of the 300 decisions after the crash", v.Positives, v.Samples)
 	}
+}
+
+func TestAnExperimentWhileANodeStaysAway(t *testing.T) {
+	n, others := leader(t, trio(t))
+	m := n.model("m", decision.ContextualBandit)
+	x := n.experiment(definition("e", "active", m.ID, 50, n.model("other", decision.ContextualBandit, "family", `"`+m.Family+`"`).ID, 50))
+	if err := others[0].Barrier(n.ctx); err != nil {
+		t.Fatal(err)
+	}
+	others[0].everyTenthAccepts(m.ID, 200, now())
+	first, second := outcomes.NewAbsences(n.Outcomes), outcomes.NewAbsences(n.Outcomes)
+	first.Look(n.ctx, now())
+	second.Look(n.ctx, now())
+	others[0].stop()
+	later := now() + 2*learn.DefaultRewardWindow
+	check := func(when string, positives, samples uint64) {
+		t.Helper()
+		if v := n.resultsAt(x.ID, later).Variants[0]; v.Samples != samples || v.Positives != positives {
+			t.Errorf("%s: got %d successes of %d, want %d of %d", when, v.Positives, v.Samples, positives, samples)
+		}
+	}
+	first.Look(n.ctx, now()+60_000)
+	check("while it may be a restart", 20, 20)
+	first.Look(n.ctx, now()+200_000)
+	n.everyTenthAccepts(m.ID, 300, now()+2000)
+	second.Look(n.ctx, now()+300_000) // as the next leader would
+	n.Outcomes.RecordSilence(n.ctx, later)
+	check("at the end", 30, 300)
 }

@@ -80,7 +80,7 @@ func TestOutcomesOfUnknownDecisions(t *testing.T) {
 	n := fresh(t)
 	silent := n.model("silent", decision.EpsilonGreedy, "learningConfig", `{"reward":{"silence":"negative"}}`)
 	plain := n.model("plain", decision.EpsilonGreedy)
-	lost := string(n.local.pending.NewID(nil, now(), n.rng))
+	lost := string(n.local.pending.NewID(nil, 1, "gone", now(), n.rng))
 	results, _, err := n.Outcomes.Respond(n.ctx, n.w(), now(), []machine.OutcomeInput{{Outcome: decision.Outcome{DecisionID: lost, Type: "accept"}}}, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -234,3 +234,18 @@ func TestALateOutcomeStaysInItsFamily(t *testing.T) {
 		t.Errorf("the outcome is of the family %q, and a model of another has %s, want web and %s", n.newest().Family, got, before)
 	}
 }
+
+// A click without weight answers a decision for the offers, while the model still learns its silence.
+func TestAClickWithoutWeightCountsOnce(t *testing.T) {
+	n := fresh(t, quick)
+	m := n.model("m", decision.ContextualBandit, "outcomeWeights", `{"click":0}`)
+	for i := range 100 {
+		id, _ := n.decide(m.ID, fmt.Sprint("c", i), travel)
+		for _, kind := range [][]string{{"click", "convert"}, {"click"}, {"click"}, nil, nil}[i%5] {
+			n.respond(id, kind)
+		}
+	}
+	n.Outcomes.CountSilence(n.ctx, now()+learn.DefaultRewardWindow/2)
+	n.Outcomes.RecordSilence(n.ctx, now()+2*learn.DefaultRewardWindow)
+	n.wantCounted(100, 60, 1)
+}

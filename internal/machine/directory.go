@@ -176,6 +176,7 @@ func (d *Directory) put(mr *Model) {
 		d.models.Store(new(Models))
 	}
 	d.Models().put(mr)
+	d.changes.Add(1)
 }
 
 // replaced returns a copy of a map with another value of a key, without the key for nil.

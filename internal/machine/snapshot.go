@@ -220,6 +220,7 @@ func (m *Machine) restoreModels(s string, index uint64) error {
 		return err
 	}
 	m.Directory.models.Store(models)
+	m.Directory.changes.Add(1)
 	m.refreshChampions()
 	return nil
 }

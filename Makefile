@@ -56,7 +56,7 @@ cluster: build ## start three nodes of one cluster on this machine
 demo: build ## play the demo: a simulated market, learned through the public API
 	./bin/praetor demo
 
-test: ## run every test
+test: ## run the Go tests (.ci/run has all checks)
 	$(GO) test -timeout 30m ./...
 
 .PHONY: browser-test

@@ -41,7 +41,7 @@ tags:
   - name: experiments
     description: Customers divided between a champion and its challengers, and the results.
   - name: scoring
-    description: Scores of customers, offers and batches. A node that has the model answers from memory; it waits for nothing.
+    description: Scores of customers, offers and batches. Every node answers alone, also without a leader.
   - name: decisions
     description: Which decisions the nodes log, for `praetor evaluate` to tell what another model would have earned.
   - name: training
@@ -1497,7 +1497,7 @@ paths:
       x-role: service or viewer
       summary: Score one customer
       description: |
-        A bandit without `offerId` chooses: the answer names the offer and the probability with which it was chosen.
+        A `thompson_bandit` or an `epsilon_greedy` without `offerId` chooses: the answer names the offer and the probability with which it was chosen.
       parameters:
         - {$ref: "#/components/parameters/ModelID"}
         - {$ref: "#/components/parameters/Explain"}
@@ -1541,7 +1541,7 @@ paths:
       summary: Rank offers for one customer
       description: |
         An offer's attributes win over the context, this over the customer's attributes. The order of the answer is the ranking; ties keep the order of the request.
-        An outcome need only name the `decisionId`, see `respond`.
+        An outcome need only name the `decisionId`, see `respond`. An answer of more than 64 MiB is refused with 413: ask for fewer offers, or without explanations.
       parameters:
         - {$ref: "#/components/parameters/ModelID"}
         - {$ref: "#/components/parameters/ExplainOffers"}
@@ -1584,7 +1584,7 @@ paths:
       x-role: service or viewer
       summary: Score many customers
       description: |
-        A JSON body holds up to 10 000 rows and 8 MiB. As `application/x-ndjson` rows and results are streamed, one line for each line, without a bound on their number: read the answer while sending. A line that is not valid, or of more than 1 MiB, gets an error object in its place.
+        A JSON body holds up to 10 000 rows and 8 MiB, and its answer up to 64 MiB (413 beyond that). As `application/x-ndjson` rows and results are streamed, one line for each line, without a bound on their number: read the answer while sending. A line that is not valid, or of more than 1 MiB, gets an error object in its place.
 
         The scores do not count in the model's monitoring, unless `served=true` says that customers are served by them.
       parameters:
@@ -4444,7 +4444,7 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
           example: {error: {code: CONFLICT, message: "the model is paused; only draft and active models score", status: 409, requestId: req-5f2b8d1c9a04-1}}
     PayloadTooLarge:
-      description: the body is too large
+      description: the body is too large, or the answer of a ranking or a batch would have more than 64 MiB
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}

@@ -48,12 +48,6 @@ func ListenTCP(address string) (Transport, error) { return nodeport.ListenTCP(ad
 // TLSConfig secures the node port with certificates that name node ids.
 type TLSConfig = nodeport.TLSConfig
 
-// CA is a private certificate authority for the node ports of one cluster.
-type CA = nodeport.CA
-
-// NewCA makes a certificate authority.
-func NewCA(name string, validFor time.Duration) (*CA, error) { return nodeport.NewCA(name, validFor) }
-
 // startPort accepts connections, now that Raft runs.
 func (n *Node) startPort() {
 	n.net.Start(func(id string, term uint64) bool {

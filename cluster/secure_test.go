@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/praetor-engine/praetor/cluster/nodeport"
 )
 
 // Without certificates the secret alone decides who may join.
@@ -33,7 +35,7 @@ func TestStrangerCannotJoin(t *testing.T) {
 // way to a node that joins late.
 func TestTrioOverTLS(t *testing.T) {
 	t.Parallel()
-	ca, err := NewCA("test", time.Hour)
+	ca, err := nodeport.NewCA("test", time.Hour)
 	must(t, err)
 	files := func(id string) *TLSConfig {
 		dir := t.TempDir()

@@ -12,13 +12,13 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/praetor-engine/praetor/cluster"
+	"github.com/praetor-engine/praetor/cluster/nodeport"
 )
 
 // When a certificate ends is in the metrics, in the status of the cluster, and from
 // 30 days before in the log.
 func TestExpiryOfCertificates(t *testing.T) {
-	ca, err := cluster.NewCA("test", 100*24*time.Hour)
+	ca, err := nodeport.NewCA("test", 100*24*time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}

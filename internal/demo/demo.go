@@ -46,14 +46,9 @@ type CSV struct {
 	Drop     []string // columns that must not be used
 }
 
-// The defaults of the market.
-const (
-	DefaultSeed     = 1
-	DefaultVisitors = 12_000
-	// minVisitors lets every checkpoint have a round and the first training
-	// the 50 interactions it needs.
-	minVisitors = checkpoints * roundSize
-)
+// minVisitors lets every checkpoint have a round and the first training
+// the 50 interactions it needs.
+const minVisitors = checkpoints * roundSize
 
 // Validate names everything that is wrong with the options.
 func (o *Options) Validate() error {

@@ -9,27 +9,13 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/praetor-engine/praetor/api"
-	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/internal/assistant"
 )
 
 // An assistant sees the tools that its key permits, and gets the engine's answers.
 func TestToolServer(t *testing.T) {
 	ctx := t.Context()
-	url, key, stop, err := startEngine(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := stop(); err != nil {
-			t.Error(err)
-		}
-	}()
-	engine, err := client.New(client.DefaultConfig(url, key))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer engine.Close()
+	engine, _, _ := runningEngine(t)
 	if _, err := engine.Models.Create(ctx, api.NewModel{Key: "next", Name: "Next", ModelType: "contextual_bandit", Status: "active"}); err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"testing"
 
 	"github.com/praetor-engine/praetor/api"
@@ -11,20 +12,7 @@ import (
 // The shop has what the console is to show, and is made once.
 func TestShop(t *testing.T) {
 	ctx := t.Context()
-	url, key, stop, err := startEngine(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := stop(); err != nil {
-			t.Error(err)
-		}
-	}()
-	c, err := client.New(client.DefaultConfig(url, key))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c, url, key := runningEngine(t)
 	if err := demo.Shop(ctx, url, key); err != nil {
 		t.Fatal(err)
 	}
@@ -63,4 +51,23 @@ func TestShop(t *testing.T) {
 	if err != nil || again.Total.Responses != offers.Total.Responses {
 		t.Errorf("a second time: %d responses, %v, want %d as before", again.Total.Responses, err, offers.Total.Responses)
 	}
+}
+
+// runningEngine starts an engine that ends with the test. The client has its admin's key.
+func runningEngine(t *testing.T) (c *client.Client, url, key string) {
+	t.Helper()
+	url, key, stop, err := startEngine(context.Background())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := stop(); err != nil {
+			t.Error(err)
+		}
+	})
+	if c, err = client.New(client.DefaultConfig(url, key)); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close() })
+	return c, url, key
 }

@@ -62,7 +62,7 @@ type Config struct {
 	MonitorScores int
 	// MonitorWindow is how long outcomes may follow a score.
 	MonitorWindow time.Duration
-	// MonitorInterval is the time between two tellings of what a node learned of
+	// MonitorInterval is the time between two replications of what a node learned of
 	// its scores, and between two looks of the leader for alerts.
 	MonitorInterval time.Duration
 	// Endpoints are the rules of calls to the endpoints of models of type

@@ -46,7 +46,7 @@ func TestSampledRows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	src := &training.Sampled{Source: core.Source{Machine: n.Machine, Ordinal: mr.Ordinal, ModelID: mr.ID, Spec: &spec, Through: n.AppliedIndex()}, Fraction: 0.1}
+	src := &training.SampledSource{Source: core.Source{Machine: n.Machine, Ordinal: mr.Ordinal, ModelID: mr.ID, Spec: &spec, Through: n.AppliedIndex()}, Fraction: 0.1}
 	scan := func() (ids []string, entries map[uint64]int) {
 		entries = map[uint64]int{}
 		if err := src.Scan(n.ctx, func(ex *learn.Example) error {

@@ -67,7 +67,7 @@ func (s *Training) Predictors(ctx context.Context, tenant, id string, o Predicto
 		fraction = maxReportRows / float64(n)
 	}
 	now := decision.TimeOf(s.Clock())
-	src := &Sampled{core.Source{Machine: s.Machine, Ordinal: mr.Ordinal, ModelID: id, Spec: &spec, Through: s.Machine.History.Applied(), At: now}, fraction}
+	src := &SampledSource{core.Source{Machine: s.Machine, Ordinal: mr.Ordinal, ModelID: id, Spec: &spec, Through: s.Machine.History.Applied(), At: now}, fraction}
 	report, err := predictors.Measure(ctx, src, predictors.Options{
 		Spec: &spec, TrainedAt: rec.LastTrainedAt, Now: now,
 		Bins: o.Bins, Categories: o.Categories, MaxPredictors: o.MaxPredictors,
@@ -75,14 +75,14 @@ func (s *Training) Predictors(ctx context.Context, tenant, id string, o Predicto
 	return PredictorReport{ModelID: id, Report: report, SampledFraction: fraction}, err
 }
 
-// Sampled is a source of a share of the rows, the same ones in every scan.
-type Sampled struct {
+// SampledSource is a source of a share of the rows, the same ones in every scan.
+type SampledSource struct {
 	core.Source
 	Fraction float64
 }
 
 // Scan implements learn.Source.
-func (s *Sampled) Scan(ctx context.Context, f func(*learn.Example) error) error {
+func (s *SampledSource) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	if s.Fraction >= 1 {
 		return s.Source.Scan(ctx, f)
 	}

@@ -25,7 +25,7 @@ var table = map[decision.ModelType]*Type{
 	decision.LogisticRegression: {
 		New: logistic.New, Load: logistic.Load, Train: logistic.Train,
 	},
-	// The trees are grown by the ML worker: package engine.
+	// The trees are grown by the ML worker: package training.
 	decision.GradientBoosted: {
 		New: boosted.New, Load: boosted.Load,
 	},
@@ -44,7 +44,7 @@ var table = map[decision.ModelType]*Type{
 	decision.OnlineLearner: {
 		New: online.New, Load: online.Load, Train: online.Train, AlwaysLearns: true,
 	},
-	// The endpoint is asked by package engine: learners do no I/O.
+	// The endpoint is asked by package scoring: learners do no I/O.
 	decision.ExternalEndpoint: {
 		New: external.New, Load: external.Load, Stateless: true,
 		Redact: external.Redact, KeepSecrets: external.KeepSecrets,

@@ -1,0 +1,29 @@
+package offline
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/registry"
+	"github.com/praetor-engine/praetor/internal/evaluate/logged"
+	"github.com/praetor-engine/praetor/internal/learn"
+)
+
+type viewWithArms struct{ learn.View }
+
+func (viewWithArms) Arms() []string { return nil }
+
+// A contextual bandit has arms as the other bandits do, but it needs the features.
+func TestWarningOfALogWithoutFeatures(t *testing.T) {
+	for modelType, want := range map[decision.ModelType]bool{
+		decision.ContextualBandit: true, decision.ThompsonBandit: false, decision.EpsilonGreedy: false,
+	} {
+		m := registry.Offline{View: viewWithArms{}}
+		m.Model.ModelType = modelType
+		all := strings.Join(warnings(&m, &logged.Log{Decisions: 10, Bare: 10}), "\n")
+		if got := strings.Contains(all, "without features"); got != want {
+			t.Errorf("%s: warned: %t, want %t", modelType, got, want)
+		}
+	}
+}

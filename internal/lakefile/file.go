@@ -133,6 +133,9 @@ func recovered(name string, err *error) {
 func read[T any](ctx context.Context, store objectstore.Store, file *File, f func([]T) error) (err error) {
 	defer recovered(file.Name, &err)
 	opened, closeFile, err := open(ctx, store, file, true)
+	if objectstore.Replaced(err) { // by an erasure
+		opened, closeFile, err = open(ctx, store, file, true)
+	}
 	if err != nil {
 		return err
 	}

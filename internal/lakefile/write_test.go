@@ -4,14 +4,17 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync"
 	"testing"
 	"unsafe"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/objectstore"
+	"github.com/praetor-engine/praetor/internal/objectstore/s3test"
 )
 
 // generated is a history of n outcomes, some thousand a day.
@@ -206,4 +209,39 @@ func FuzzScan(f *testing.F) {
 			t.Errorf("a file of %d bytes took %d MiB", len(b), got)
 		}
 	})
+}
+
+// replacing is a store in which something happens right after the first Get.
+type replacing struct {
+	objectstore.Store
+	after func()
+}
+
+func (s replacing) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+	defer s.after()
+	return s.Store.Get(ctx, name)
+}
+
+func TestAFileIsReplacedWhileItIsRead(t *testing.T) {
+	s3test.Serve(t, "lake")
+	store, err := objectstore.Open("s3://lake")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := Measure(t.Context(), generated(3), "t", 0, 3, DefaultLimits())
+	if err != nil {
+		t.Fatal(err)
+	}
+	write := func(rows int) []File {
+		files, err := r.Write(t.Context(), store, generated(rows), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return files
+	}
+	rows := 0
+	err = Scan(t.Context(), replacing{store, sync.OnceFunc(func() { write(2) })}, write(3), func(*decision.Outcome) error { rows++; return nil })
+	if rows != 2 || err != nil {
+		t.Errorf("Scan() gave %d rows, %v, want the 2 of the new file", rows, err)
+	}
 }

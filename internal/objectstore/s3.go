@@ -124,3 +124,9 @@ func (s *s3) explain(verb, name string, err error) error {
 	}
 	return fmt.Errorf("%s: %s: %w", where, answer.Code, err)
 }
+
+// Replaced reports whether an object could not be read because it was replaced or deleted after Get.
+func Replaced(err error) bool {
+	var answer minio.ErrorResponse
+	return errors.As(err, &answer) && (answer.Code == minio.PreconditionFailed || answer.Code == minio.NoSuchKey)
+}

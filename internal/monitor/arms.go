@@ -120,7 +120,10 @@ func (t *Track) Choose(chosen string, n int, candidate func(i int) (offerID stri
 	if t == nil || chosen == "" {
 		return
 	}
-	c := &t.arms
+	if t.arms.Load() == nil {
+		t.arms.CompareAndSwap(nil, new(armCounts))
+	}
+	c := t.arms.Load()
 	if n < 2 {
 		c.of(chosen).forced.Add(1)
 		return
@@ -140,6 +143,9 @@ func (t *Track) Choose(chosen string, n int, candidate func(i int) (offerID stri
 // once a day. Where there is no room for further arms, all leave with the day; what
 // is counted in that moment is lost.
 func (c *armCounts) take(today Date) (arms []ArmCount) {
+	if c == nil {
+		return nil
+	}
 	all := c.counts.Load()
 	if all == nil {
 		return nil

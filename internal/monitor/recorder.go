@@ -73,7 +73,7 @@ type Track struct {
 	hash     uint64                         // of the tenant
 	scores   atomic.Pointer[[]*scoreCounts] // one, or manyCopies; nil: never served
 	first    atomic.Int64                   // when this process first served the model
-	arms     armCounts
+	arms     atomic.Pointer[armCounts]      // nil: it never chose
 }
 
 // scoreCounts are counts of scores. Those of a busy model have several copies, so that
@@ -331,7 +331,7 @@ func (r *Recorder) Take(now decision.Time) []Delta {
 	today := DateOf(now)
 	var all []Delta
 	for _, t := range tracks {
-		served, arms := t.take(), t.arms.take(today)
+		served, arms := t.take(), t.arms.Load().take(today)
 		if len(served) > 0 || len(arms) > 0 {
 			d := Delta{Tenant: t.Tenant, Model: t.Model, Day: int32(today), Scores: served, Arms: arms}
 			key := pendingKey{t, today}

@@ -100,6 +100,7 @@ func (t *Table[S, P]) Add(id string) *Cell[S, P] {
 		}
 		t.slots.Store(&grown)
 		slots = grown
+		t.cells = append(make([]*Cell[S, P], 0, 2*len(slots)/3), t.cells...)
 	}
 	c := &Cell[S, P]{ID: intern.Clone(id)}
 	t.place(slots, c)

@@ -7,11 +7,14 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"errors"
+	"io"
+	"net"
 	"strings"
 	"time"
 	"unicode"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/endpoint"
@@ -138,7 +141,14 @@ func (c *Config) connection(password string, d *endpoint.Dialer) (*pgx.ConnConfi
 	cc.RuntimeParams = map[string]string{"application_name": "praetor"}
 	cc.ValidateConnect, cc.AfterConnect = nil, nil
 	cc.MaxProtocolMessageBodyLen = warehouse.MaxRow
-	cc.DialFunc = d.DialContext
+	cc.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend { return pgproto3.NewFrontend(&meter{from: r}, w) }
+	cc.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := d.DialContext(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return &halfDuplex{Conn: conn}, nil
+	}
 	// The dialer resolves, so that it can judge names and addresses both.
 	cc.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	// Nothing is prepared by name: proxies that share connections could not follow.

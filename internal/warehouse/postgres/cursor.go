@@ -45,7 +45,7 @@ func declare[E any](ctx context.Context, s *Source, tx pgx.Tx, name string, m *w
 	if err != nil {
 		return nil, warehouse.Fault(warehouse.ReasonQuery, nil, "%s: %s", title(m), err)
 	}
-	if _, err := tx.Exec(ctx, "DECLARE "+name+" NO SCROLL CURSOR FOR "+wrap(text, &m.Mapping), args...); err != nil {
+	if err := exec(ctx, tx, "DECLARE "+name+" NO SCROLL CURSOR FOR "+wrap(text, &m.Mapping), args...); err != nil {
 		return nil, fault(ctx, title(m), err)
 	}
 	return &cursor[E]{ctx: ctx, tx: tx, name: name, metric: m, limits: s.options.Limits, bind: rows}, nil
@@ -85,6 +85,10 @@ func (c *cursor[E]) fetch() error {
 	}
 	n := 0
 	for ; rows.Next(); n++ {
+		if n == part || c.rows == nil || len(rows.RawValues()) != len(c.cells) || len(rows.FieldDescriptions()) != len(c.cells) {
+			_ = c.tx.Conn().PgConn().Conn().Close() // or rows.Close reads on until the time is over
+			return warehouse.Fault(warehouse.ReasonData, nil, "%s: the database sends rows or columns that were not asked for", title(c.metric))
+		}
 		if err := c.row(rows); err != nil {
 			return err
 		}
@@ -106,6 +110,12 @@ func (c *cursor[E]) row(rows pgx.Rows) error {
 		if !wanted[i] {
 			continue
 		}
+		if m := &c.metric.Mapping; fields[i].Name == m.AnonymousID || fields[i].Name == m.IdempotencyKey {
+			if text, ok := idOf(raw, fields[i].DataTypeOID); ok {
+				c.cells[i] = warehouse.Cell{Type: warehouse.Text, Text: text}
+				continue
+			}
+		}
 		var ok bool
 		if c.cells[i], ok = cellOf(raw, fields[i].DataTypeOID); !ok {
 			return warehouse.Fault(warehouse.ReasonData, nil, "%s, column %.80q: %.80q is not a value in bounds", c.place(), fields[i].Name, raw)
@@ -118,6 +128,9 @@ func (c *cursor[E]) row(rows pgx.Rows) error {
 	if !ok {
 		return nil
 	}
+	if string(visitor) < c.visitor {
+		return warehouse.Fault(warehouse.ReasonData, nil, "%s: the visitor %.60q is out of order; cast the column to text", c.place(), visitor)
+	}
 	if string(visitor) != c.visitor {
 		c.visitor = string(visitor)
 	}
@@ -128,6 +141,22 @@ func (c *cursor[E]) row(rows pgx.Rows) error {
 // place names the row that was read last: in the order of the visitors.
 func (c *cursor[E]) place() string {
 	return fmt.Sprintf("%s, row %d of those sorted by %s", title(c.metric), c.read, c.metric.Mapping.AnonymousID)
+}
+
+// idOf returns the text of an id of a type that cellOf would round or leave padded. So 12.00
+// is the same visitor as 12. The order stays that of the database's texts: a point sorts
+// before all digits.
+func idOf(raw []byte, oid uint32) (text []byte, ok bool) {
+	switch oid {
+	case pgtype.Float4OID, pgtype.Float8OID, pgtype.NumericOID:
+		if whole, fraction, _ := bytes.Cut(raw, []byte(".")); len(bytes.TrimRight(fraction, "0")) == 0 {
+			return whole, true
+		}
+		return raw, true
+	case pgtype.BPCharOID:
+		return bytes.TrimRight(raw, " "), true
+	}
+	return nil, false
 }
 
 // cellOf makes a cell of a value's text; nil is null. ok is false where the value

@@ -144,7 +144,7 @@ func (s *Source) transaction(ctx context.Context, f func(context.Context, pgx.Tx
 		return fault(ctx, "", err)
 	}
 	millis := func(d time.Duration) string { return fmt.Sprint(max(d.Milliseconds(), 1)) }
-	_, err = tx.Exec(ctx, `SELECT set_config('statement_timeout', $1, true), set_config('lock_timeout', $2, true),
+	err = exec(ctx, tx, `SELECT set_config('statement_timeout', $1, true), set_config('lock_timeout', $2, true),
 		set_config('idle_in_transaction_session_timeout', $1, true), set_config('TimeZone', 'UTC', true),
 		set_config('DateStyle', 'ISO, YMD', true), set_config('bytea_output', 'hex', true), set_config('extra_float_digits', '1', true),
 		set_config('cursor_tuple_fraction', '1', true)`, millis(s.options.Timeout), millis(min(lockTimeout, s.options.Timeout)))
@@ -170,6 +170,8 @@ func fault(ctx context.Context, title string, err error) error {
 		return answered(place, refused, errors.As(err, &connect))
 	case errors.As(err, &tooLong):
 		return warehouse.Fault(warehouse.ReasonLimit, err, "%s: there is a row of more than %d bytes", place, warehouse.MaxRow)
+	case errors.Is(err, errStored):
+		return warehouse.Fault(warehouse.ReasonLimit, err, "the database sends more than %d bytes of parameters and notifications", maxStored)
 	case endpoint.Refused(err):
 		return warehouse.Fault(warehouse.ReasonRefused, err, "this server may not connect to the database's address")
 	case ctx.Err() != nil, pgconn.Timeout(err), errors.As(err, &network) && network.Timeout():

@@ -147,7 +147,7 @@ var may = map[string][]string{
 	"client":  {},
 	"client/": {"client"},
 	// What calls out: nothing of the engine but its words.
-	"internal/endpoint": {"internal/decision", "internal/learn/external", "internal/trace"},
+	"internal/endpoint": {"internal/decision", "internal/jsontext", "internal/learn/external", "internal/trace"},
 	"internal/mlclient": {"internal/decision", "internal/trace"},
 	"internal/demo":     {"client", "internal/dataset", "internal/decision", "internal/learn", "internal/simulator"},
 	"internal/app":      {"snapshot", "cluster", "httpapi", "internal/certificate", "internal/decision", "internal/endpoint", "internal/engine", "internal/engine/core", "internal/engine/lakes", "internal/mlclient", "internal/objectstore", "internal/part", "internal/vault", "internal/trace"},

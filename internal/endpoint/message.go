@@ -1,12 +1,14 @@
 package endpoint
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 	"github.com/praetor-engine/praetor/internal/learn/external"
 )
 
@@ -67,32 +69,36 @@ func attributes(row decision.Row) map[string]any {
 // fallback; of several scores for one the first counts. Without candidates the
 // first element is the customer's score, whatever offer it names.
 func decodeScores(c *external.Config, q *Query, body []byte) ([]Score, error) {
-	elements, err := scoreElements(c.ScoresPath, body)
+	list, err := scoreList(c.ScoresPath, body)
 	if err != nil {
 		return nil, err
 	}
+	var elements jsontext.Cursor // decoded, they would take many times their size
+	elements.Reset(list)
+	elements.Open()
 	if len(q.Candidates) == 0 {
 		score := Score{Value: c.Fallback, Degraded: true}
-		if len(elements) > 0 {
-			if v, ok := number(elements[0][c.ScoreField]); ok {
+		if elements.More() {
+			if v, ok := number(member(elements.Skip(), c.ScoreField)); ok {
 				score = Score{Value: v}
 			}
 		}
 		return []Score{score}, nil
 	}
-	given := make(map[string]json.RawMessage, len(elements))
-	for _, e := range elements {
-		var id string
-		if json.Unmarshal(e[c.OfferIDField], &id) != nil {
-			continue
-		}
-		if _, seen := given[id]; !seen {
-			given[id] = e[c.ScoreField]
+	given := make(map[string][]byte, len(q.Candidates)) // the first element of each
+	for i := range q.Candidates {
+		given[q.Candidates[i].ID] = nil
+	}
+	for elements.More() {
+		e := elements.Skip()
+		id, ok := unquote(member(e, c.OfferIDField))
+		if first, asked := given[string(id)]; ok && asked && first == nil {
+			given[string(id)] = e
 		}
 	}
 	scores := make([]Score, len(q.Candidates))
 	for i := range scores {
-		v, ok := number(given[q.Candidates[i].ID])
+		v, ok := number(member(given[q.Candidates[i].ID], c.ScoreField))
 		if !ok {
 			v = c.Fallback
 		}
@@ -101,31 +107,50 @@ func decodeScores(c *external.Config, q *Query, body []byte) ([]Score, error) {
 	return scores, nil
 }
 
-// scoreElements follows the path to the array of scores; an element that is no
-// object has no members.
-func scoreElements(path []string, body []byte) ([]map[string]json.RawMessage, error) {
-	raw := json.RawMessage(body)
+// scoreList follows the path to the array of scores.
+func scoreList(path []string, body []byte) ([]byte, error) {
+	if !json.Valid(body) {
+		return nil, errors.New("the answer is not JSON")
+	}
+	raw := bytes.TrimSpace(body)
 	for _, name := range path {
-		var members map[string]json.RawMessage
-		if err := json.Unmarshal(raw, &members); err != nil {
-			return nil, fmt.Errorf("read the object around %q: %w", name, err)
-		}
-		raw = members[name]
-	}
-	var list []json.RawMessage
-	if err := json.Unmarshal(raw, &list); err != nil {
-		return nil, fmt.Errorf("read the array of scores: %w", err)
-	}
-	if list == nil {
-		return nil, errors.New("got null in place of the array of scores")
-	}
-	elements := make([]map[string]json.RawMessage, len(list))
-	for i, raw := range list {
-		if json.Unmarshal(raw, &elements[i]) != nil {
-			elements[i] = nil
+		if raw = member(raw, name); raw == nil {
+			return nil, fmt.Errorf("the answer has no member %q", name)
 		}
 	}
-	return elements, nil
+	if raw[0] != '[' {
+		return nil, errors.New("the scores are not an array")
+	}
+	return raw, nil
+}
+
+// member returns the last member of a name in valid JSON; nil if there is none, or no object.
+func member(raw []byte, name string) (value []byte) {
+	if len(raw) == 0 || raw[0] != '{' {
+		return nil
+	}
+	var c jsontext.Cursor
+	c.Reset(raw)
+	for c.Open(); c.More(); {
+		key, _ := unquote(c.Skip())
+		if v := c.Skip(); string(key) == name {
+			value = v
+		}
+	}
+	return value
+}
+
+// unquote returns the text of a JSON string. Unlike Cursor.Text it takes lone surrogates.
+func unquote(raw []byte) (text []byte, ok bool) {
+	if len(raw) == 0 || raw[0] != '"' {
+		return nil, false
+	}
+	if bytes.IndexByte(raw, '\\') < 0 {
+		return raw[1 : len(raw)-1], true
+	}
+	var s string
+	err := json.Unmarshal(raw, &s)
+	return []byte(s), err == nil
 }
 
 // number reads a finite number and brings it into [0, 1].

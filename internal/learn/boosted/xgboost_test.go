@@ -56,6 +56,12 @@ func TestXGBoostIsRefusedWithTheWayRound(t *testing.T) {
 		{`"left_children":[1`, `"left_children":[99`, "has no node 99"},
 		{`"left_children":[1`, `"left_children":[0`, "reaches node 0 twice"},
 		{`"right_children":[2`, `"right_children":[1`, "reaches node 1 twice"},
+		{`"num_target":"1"`, `"num_target":"2"`, "num_target"},
+		{`"size_leaf_vector":"1"`, `"size_leaf_vector":"2"`, "size_leaf_vector"},
+		{`"name":"gbtree"`, `"name":"gbtree","weight_drop":[0.5]`, "weight_drop"},
+		{`"attributes":{}`, `"attributes":{"best_iteration":"9999"}`, "best_iteration"},
+		{`"attributes":{}`, `"attributes":{"scikit_learn":"{\"missing\": -999}"}`, "missing"},
+		{`"split_conditions":[`, `"split_conditions":[1e39,`, "single precision"},
 		{`"base_score":"[4.05E-1]"`, `"base_score":"x"`, "must be a probability"},
 	} {
 		spoilt := strings.Replace(model, c.old, c.new, 1)
@@ -65,6 +71,40 @@ func TestXGBoostIsRefusedWithTheWayRound(t *testing.T) {
 		if _, err := FromXGBoost(json.RawMessage(spoilt)); decision.KindOf(err) != decision.KindBadRequest || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want a bad request with %q", c.new, err, c.want)
 		}
+	}
+}
+
+// xgboostOf returns a model of n equal trees.
+func xgboostOf(attributes, members, tree string, n int) json.RawMessage {
+	return json.RawMessage(`{"learner":{"attributes":{` + attributes + `},"feature_names":["a"],"learner_model_param":{"base_score":"0.5"},
+"objective":{"name":"binary:logistic"},"gradient_booster":{"name":"gbtree","model":{` + members + `"trees":[` + strings.Repeat(tree+",", n-1) + tree + `]}}}}`)
+}
+
+func TestXGBoostStopsAtTheBestIteration(t *testing.T) {
+	const one = `{"left_children":[-1],"right_children":[-1],"split_indices":[0],"split_conditions":[1],"default_left":[0]}`
+	f := func(attributes, members string, want float64) {
+		t.Helper()
+		state, err := FromXGBoost(xgboostOf(attributes, members, one, 6))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var res learn.Result
+		if mustNew(t, state).Publish().Score(&learn.Request{}, &res); res.Raw != want {
+			t.Errorf("%v trees count, want %v", res.Raw, want)
+		}
+	}
+	f(`"scikit_learn":"{\"missing\": NaN}"`, ``, 6)
+	f(`"best_iteration":"0"`, ``, 1)
+	f(`"best_iteration":"5"`, ``, 6)
+	f(`"best_iteration":"1"`, `"iteration_indptr":[0,1,3,6],`, 3)
+	f(`"best_iteration":"1"`, `"gbtree_model_param":{"num_parallel_tree":"2"},`, 4)
+	f(`"best_iteration":"0","best_ntree_limit":"3"`, ``, 3)
+}
+
+func TestXGBoostWithTooManyNodesIsRefusedUnread(t *testing.T) {
+	tree := `{"left_children":[` + strings.Repeat("0,", 1000) + `0]}`
+	if _, err := FromXGBoost(xgboostOf("", "", tree, 1000)); err == nil || !strings.Contains(err.Error(), "has 1001000 nodes") {
+		t.Errorf("got %v, want the number of nodes refused", err)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -25,6 +26,7 @@ type Model struct {
 // Bounds of a document.
 const (
 	maxDepth = 100       // of nested elements
+	maxAttrs = 100       // of one element: they are searched one by one
 	maxParts = 1_000_000 // tags and attributes: 200,000 predictors; each takes up to 400 bytes of memory
 )
 
@@ -42,7 +44,7 @@ func Read(document []byte) (Model, error) {
 	if root.name() != "PMML" || !strings.Contains(root.XMLName.Space, "PMML-4") {
 		return Model{}, decision.Invalid("model", "must be a document of PMML 4, got the element %q of %q", root.name(), root.XMLName.Space)
 	}
-	d := reading{types: map[string]string{}, mining: map[string]*node{}, matches: map[string]textMatch{}}
+	d := reading{inputs: map[string]input{}, mining: map[string]*node{}, matches: map[string]textMatch{}}
 	var body *node
 	for i := range root.Children {
 		c := &root.Children[i]
@@ -98,6 +100,10 @@ func (n *node) attr(name string) string {
 	return ""
 }
 
+func (n *node) has(name string) bool {
+	return slices.ContainsFunc(n.Attrs, func(a xml.Attr) bool { return a.Name.Local == name })
+}
+
 func (n *node) children(name string) (all []*node) {
 	for i := range n.Children {
 		if n.Children[i].name() == name {
@@ -131,6 +137,9 @@ func parseXML(document []byte) (*node, error) {
 			if len(open) > maxDepth {
 				return nil, fmt.Errorf("its elements are nested more than %d deep", maxDepth)
 			}
+			if len(t.Attr) > maxAttrs {
+				return nil, fmt.Errorf("an element has %d attributes, want at most %d", len(t.Attr), maxAttrs)
+			}
 			last.Children = append(last.Children, node{XMLName: t.Name, Attrs: t.Copy().Attr})
 			open = append(open, &last.Children[len(last.Children)-1])
 		case xml.EndElement:
@@ -148,7 +157,7 @@ func parseXML(document []byte) (*node, error) {
 // reading is what is known of a document while its model is read.
 type reading struct {
 	problems decision.Problems
-	types    map[string]string // of the fields: double, string or boolean
+	inputs   map[string]input
 	mining   map[string]*node
 	matches  map[string]textMatch
 }
@@ -187,42 +196,51 @@ func (d *reading) number(n *node, attribute string, absent float64) float64 {
 	return v
 }
 
-func (d *reading) dictionary(n *node) {
-	for _, f := range n.children("DataField") {
-		switch t := f.attr("dataType"); t {
-		case "double", "float", "integer":
-			d.types[f.attr("name")] = typeDouble
-			if f.attr("optype") == categorical {
-				d.types[f.attr("name")] = typeString
-			}
-		case typeString, typeBoolean:
-			d.types[f.attr("name")] = t
-		default:
-			d.refuse(f, "must have the dataType double, float, integer, string or boolean, got %.40q", t)
-		}
-		for _, v := range f.children("Value") {
-			if p := v.attr("property"); p != "" && p != "valid" {
-				d.refuse(f, "gives the value %.40q the property %s, which has no form here: leave the field out of the request instead", v.attr("value"), p)
-			}
+// only refuses the children of n that have none of the names.
+func (d *reading) only(n *node, names ...string) {
+	for i := range n.Children {
+		if c := &n.Children[i]; c.name() != "Extension" && !slices.Contains(names, c.name()) {
+			d.refuse(c, "has no form here%s", otherwise)
 		}
 	}
 }
 
-// common reads what all models have besides their content.
-func (d *reading) common(n *node) {
+// common reads what all models have besides the elements of their content.
+func (d *reading) common(n *node, content string) {
 	for _, schema := range n.children("MiningSchema") {
 		for _, f := range schema.children("MiningField") {
 			d.mining[f.attr("name")] = f
 		}
 	}
-	d.refuseAll(n, "Targets")
+	d.only(n, content, "MiningSchema", "Output", "LocalTransformations", "ModelStats", "ModelExplanation", "ModelVerification")
+	if v := n.attr("isScorable"); v == "false" || v == "0" {
+		d.refuse(n, "isScorable: the document says that the model must not score")
+	}
 }
 
-// field returns the type of an input.
-func (d *reading) field(n *node, name string) string {
-	t, known := d.types[name]
-	if !known {
-		d.refuse(n, "must be a field of the DataDictionary, got %.60q", name)
+// outputs returns the output fields of a model that compute a number, and the name of the
+// one with the prediction.
+func outputs(n *node) (computed []*node, predicted string) {
+	for _, out := range n.children("Output") {
+		for _, f := range out.children("OutputField") {
+			switch feature, t := f.attr("feature"), f.attr("dataType"); {
+			case feature == "" || feature == "predictedValue":
+				predicted = f.attr("name")
+			case feature == "transformedValue" && t != typeString && t != typeBoolean:
+				computed = append(computed, f)
+			}
+		}
 	}
-	return t
+	return computed, predicted
+}
+
+const transformed = "transforms the result in a way that has no form here: remove it if the score does not need it"
+
+// marshal returns what was read of a model as JSON.
+func (d *reading) marshal(n *node, v any) json.RawMessage {
+	raw, err := json.Marshal(v)
+	if err != nil {
+		d.refuse(n, "has numbers that are too large")
+	}
+	return raw
 }

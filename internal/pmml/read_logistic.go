@@ -29,7 +29,10 @@ type valueRange struct {
 
 // regression reads a RegressionModel whose score is 1/(1 + e^−z).
 func (d *reading) regression(n *node) json.RawMessage {
-	d.common(n)
+	d.common(n, "RegressionTable")
+	if computed, _ := outputs(n); len(computed) > 0 {
+		d.refuse(computed[0], transformed)
+	}
 	for _, t := range n.children("LocalTransformations") {
 		d.refuseAll(t, "DerivedField")
 	}
@@ -49,6 +52,9 @@ func (d *reading) regression(n *node) json.RawMessage {
 		other := tables[1]
 		if len(table.Children) == 0 && len(other.Children) > 0 {
 			table, other = other, table
+			if method == "logit" && strings.HasSuffix(n.XMLName.Space, "4_4") {
+				d.refuse(n, "must have the predictors in the first table: with logit, PMML 4.4 does not use the second")
+			}
 		}
 		if len(other.children("NumericPredictor"))+len(other.children("CategoricalPredictor"))+len(other.children("PredictorTerm")) > 0 {
 			d.refuse(other, "must have the predictors in one of the two tables")
@@ -65,7 +71,7 @@ func (d *reading) regression(n *node) json.RawMessage {
 		}
 	}
 	s.Bias = sign * (s.Bias + d.number(table, "intercept", 0))
-	d.refuseAll(table, "PredictorTerm")
+	d.only(table, "NumericPredictor", "CategoricalPredictor")
 	for _, p := range table.children("NumericPredictor") {
 		d.numeric(p, &s, sign)
 	}
@@ -74,13 +80,12 @@ func (d *reading) regression(n *node) json.RawMessage {
 		if d.field(p, name) == typeDouble {
 			d.refuse(p, "must have a field with the optype categorical")
 		}
-		if f := d.mining[name]; f != nil && f.attr("missingValueReplacement") != "" {
-			d.refuse(f, "missingValueReplacement: must be left out: a missing category adds nothing here")
+		if strings.Contains(name, "=") {
+			d.refuse(p, `the name of a field cannot have "=" in it here: rename it`)
 		}
-		s.Weights[name+"="+p.attr("value")] += sign * d.number(p, "coefficient", 0)
+		s.Weights[name+"="+d.category(p, name)] += sign * d.number(p, "coefficient", 0)
 	}
-	raw, _ := json.Marshal(s) // all numbers are finite
-	return raw
+	return d.marshal(n, s)
 }
 
 func (d *reading) numeric(p *node, s *logisticState, sign float64) {

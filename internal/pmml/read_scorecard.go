@@ -2,8 +2,11 @@ package pmml
 
 import (
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/praetor-engine/praetor/internal/learn/scorecard"
 )
 
 // scorecardConfig is the configuration of a scorecard.
@@ -42,7 +45,7 @@ type textMatch struct{ field, operator, text string }
 // condition, and points 0 for all else. Without the output fields that Write makes, the
 // score is where the points lie between the fewest and the most that there can be.
 func (d *reading) scorecard(n *node) json.RawMessage {
-	d.common(n)
+	d.common(n, "Characteristics")
 	for _, t := range n.children("LocalTransformations") {
 		for _, f := range t.children("DerivedField") {
 			d.derived(f)
@@ -54,6 +57,7 @@ func (d *reading) scorecard(n *node) json.RawMessage {
 		for _, characteristic := range all.children("Characteristic") {
 			attributes := characteristic.children("Attribute")
 			for i, a := range attributes {
+				d.refuseAll(a, "ComplexPartialScore")
 				points := d.number(a, "partialScore", 0)
 				if i == len(attributes)-1 && points == 0 && len(a.children("True")) == 1 {
 					continue
@@ -71,31 +75,48 @@ func (d *reading) scorecard(n *node) json.RawMessage {
 	if c.MinScore >= c.MaxScore {
 		c.MaxScore = c.MinScore + 1
 	}
-	raw, _ := json.Marshal(c) // all numbers are finite
-	return raw
+	return d.marshal(n, c)
 }
 
 // limits reads the limits of the points and the way to the score from the output fields
-// that Write makes.
+// that Write makes, and refuses all other computed ones.
 func (d *reading) limits(c *scorecardConfig, n *node) {
-	for _, out := range n.children("Output") {
-		for _, f := range out.children("OutputField") {
-			if len(f.Children) != 1 || f.Children[0].name() != "Apply" {
-				continue
-			}
-			e := &f.Children[0]
-			switch e.attr("function") {
-			case "min": // min(max(points, low), high)
-				if len(e.Children) == 2 && e.Children[0].attr("function") == "max" && len(e.Children[0].Children) == 2 {
-					c.MinScore, c.MaxScore = d.constant(&e.Children[0].Children[1]), d.constant(&e.Children[1])
-				}
-			case "/": // (raw − low)/span, or 1/(1 + e^…)
-				if len(e.Children) == 2 && e.Children[0].name() == "Constant" {
-					c.Normalization = "sigmoid"
-				}
-			}
+	computed, points := outputs(n)
+	if len(computed) == 0 {
+		return
+	}
+	raw := computed[0] // min(max(points, low), high)
+	if e := raw.Children; len(e) == 1 && len(e[0].Children) == 2 && len(e[0].Children[0].Children) == 2 {
+		c.MinScore, c.MaxScore = d.constant(&e[0].Children[0].Children[1]), d.constant(&e[0].Children[1])
+	}
+	card := scorecard.Card{Low: c.MinScore, High: c.MaxScore}
+	if !raw.holds(clamped(points, &card)) || card.Low >= card.High {
+		d.refuse(raw, transformed)
+	}
+	for i, f := range computed[1:] {
+		if card.Linear = !f.holds(normalized(raw.attr("name"), &card)); !card.Linear {
+			c.Normalization = "sigmoid"
+		}
+		if i > 0 || !f.holds(normalized(raw.attr("name"), &card)) {
+			d.refuse(f, transformed)
 		}
 	}
+}
+
+// holds reports whether the children of n are the expressions.
+func (n *node) holds(expressions ...any) bool {
+	return slices.EqualFunc(n.Children, expressions, func(c node, e any) bool {
+		switch e := e.(type) {
+		case apply:
+			return c.name() == "Apply" && c.attr("function") == e.Function && c.holds(e.Arguments...)
+		case fieldRef:
+			return c.name() == "FieldRef" && c.attr("field") == e.Field
+		case constant:
+			v, err := strconv.ParseFloat(strings.TrimSpace(string(c.Text)), 64)
+			return c.name() == "Constant" && err == nil && number(v) == e.Text
+		}
+		return false
+	})
 }
 
 func (d *reading) constant(n *node) float64 {
@@ -113,9 +134,6 @@ func (d *reading) rule(c *scorecardConfig, characteristic, a *node, points float
 		p := &a.Children[i]
 		switch p.name() {
 		case "Extension", "ComplexPartialScore":
-			if p.name() != "Extension" {
-				d.refuse(p, "has no form here%s", otherwise)
-			}
 		case "SimplePredicate":
 			d.simple(&r, p)
 			c.Rules = append(c.Rules, r)
@@ -145,17 +163,20 @@ func (d *reading) simple(r *cardRule, p *node) {
 		d.refuse(p, "the operator %.40q has no form here%s", p.attr("operator"), otherwise)
 	}
 	r.Value = d.value(p)
+	if r.Operator != "" && r.Operator != "eq" && r.Operator != "neq" && d.inputs[name].kind != typeDouble {
+		d.refuse(p, "the operator %s needs a continuous field of numbers", p.attr("operator"))
+	}
 }
 
 // value reads what a predicate compares its field with, in the field's type.
 func (d *reading) value(p *node) any {
-	switch text := p.attr("value"); d.field(p, p.attr("field")) {
+	switch name := p.attr("field"); d.field(p, name) {
 	case typeDouble:
-		return d.number(p, "value", 0)
+		return d.operand(p, name)
 	case typeBoolean:
-		return text == "true" || text == "1"
+		return d.category(p, name) == "true"
 	default:
-		return text
+		return d.category(p, name)
 	}
 }
 
@@ -186,7 +207,7 @@ func (d *reading) compound(c *scorecardConfig, r cardRule, p *node) {
 	case how == "and" && operator == "notEqual" && same:
 		r.Field, r.Operator, r.Value = field, "not_in", values
 		c.Rules = append(c.Rules, r)
-	case how == "and" && len(parts) == 2 && operator == "greaterOrEqual" && parts[1].attr("operator") == "lessThan" && d.types[field] == typeDouble:
+	case how == "and" && len(parts) == 2 && operator == "greaterOrEqual" && parts[1].attr("operator") == "lessThan" && d.inputs[field].kind == typeDouble:
 		c.Bins = append(c.Bins, fieldBins{field, []bin{{values[0].(float64), values[1].(float64), r.Points}}})
 	default:
 		d.refuse(p, "must be a list of values, or a range with its lower bound and without its upper one%s", otherwise)
@@ -199,8 +220,9 @@ func (d *reading) derived(f *node) {
 		e := &f.Children[0]
 		if len(e.Children) == 2 && e.Children[0].name() == "FieldRef" && e.Children[1].name() == "Constant" && e.attr("mapMissingTo") == "false" {
 			pattern, start := strings.CutPrefix(string(e.Children[1].Text), "^")
-			if text, ok := unquote(pattern); ok {
+			if text, ok := unquote(pattern); ok && !e.Children[0].has("mapMissingTo") {
 				m := textMatch{e.Children[0].attr("field"), "contains", text}
+				d.field(f, m.field)
 				if start {
 					m.operator = "starts_with"
 				}

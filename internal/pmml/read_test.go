@@ -114,6 +114,61 @@ func TestReadRefuses(t *testing.T) {
 	}
 }
 
+// Models of one field, x, that score above a half where it is 2.
+const (
+	fieldX      = `<PMML xmlns="http://www.dmg.org/PMML-4_4"><DataDictionary><DataField name="x" optype="categorical" dataType="double"></DataField></DataDictionary>`
+	schemaX     = `<MiningSchema><MiningField name="x"/></MiningSchema>`
+	regressionX = fieldX + `<RegressionModel functionName="classification" normalizationMethod="logit">` + schemaX + `<RegressionTable targetCategory="1">
+		<CategoricalPredictor name="x" value="2.0" coefficient="3"/></RegressionTable><RegressionTable targetCategory="0"/></RegressionModel></PMML>`
+	scorecardX = fieldX + `<Scorecard functionName="regression">` + schemaX + `<Characteristics><Characteristic name="a"><Attribute partialScore="3">
+		<SimplePredicate field="x" operator="equal" value="2.0"/></Attribute><Attribute><True/></Attribute></Characteristic></Characteristics></Scorecard></PMML>`
+)
+
+func TestCategoriesHaveTheTypeOfTheirField(t *testing.T) {
+	f := func(dataType, value string, x decision.Field) {
+		t.Helper()
+		x.Name = "x"
+		for _, document := range []string{regressionX, scorecardX} {
+			var res learn.Result
+			document = strings.NewReplacer("double", dataType, "2.0", value).Replace(document)
+			if read(t, []byte(document)).view(t).Score(&learn.Request{Row: decision.Row{x}}, &res); res.Score <= 0.5 {
+				t.Errorf("%s %s: score = %v, want more than 0.5", dataType, value, res.Score)
+			}
+		}
+	}
+	f("double", "2.0", decision.Field{Kind: decision.Number, Num: 2})
+	f("float", "1.0E-1", decision.Field{Kind: decision.Number, Num: 0.1})
+	f("integer", "02", decision.Field{Kind: decision.Number, Num: 2})
+	f("integer", "1234567890123456789", decision.Field{Kind: decision.Text, Text: "1234567890123456789"})
+	f("boolean", "TRUE", decision.Field{Kind: decision.Bool, Num: 1})
+	f("string", "2.0", decision.Field{Kind: decision.Text, Text: "2.0"})
+}
+
+func TestWhatChangesScoresIsRefusedByName(t *testing.T) {
+	f := func(document, want string, oldnew ...string) {
+		t.Helper()
+		if _, err := Read([]byte(strings.NewReplacer(oldnew...).Replace(document))); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Read() = %v, want %q in it", err, want)
+		}
+	}
+	const field = "<MiningField "
+	for _, d := range []string{regressionX, scorecardX} {
+		f(d, "missingValueReplacement", field, field+`missingValueReplacement="2" `)
+		f(d, "outliers", field, field+`outliers="asExtremeValues" highValue="2" `)
+		f(d, "invalidValueReplacement", field, field+`invalidValueTreatment="asValue" invalidValueReplacement="2" `)
+		f(d, "invalidValueTreatment", field, field+`invalidValueTreatment="asMissing" `, "</DataField>", `<Value value="1"/></DataField>`)
+		f(d, "isScorable", "functionName", `isScorable="false" functionName`)
+		f(d, "model.Other", schemaX, schemaX+"<Other/>")
+		f(d, "more digits", "double", "float", "2.0", "0.10000000149")
+		f(d, "OutputField[half]", schemaX, schemaX+`<Output><OutputField name="p"/><OutputField name="half" feature="transformedValue">
+			<Apply function="/"><FieldRef field="p"/><Constant>2</Constant></Apply></OutputField></Output>`)
+	}
+	f(regressionX, "first table", `<RegressionTable targetCategory="0"/>`, "", schemaX, schemaX+`<RegressionTable targetCategory="0"/>`)
+	f(scorecardX, "ComplexPartialScore", "<True/>", "<True/><ComplexPartialScore/>")
+	f(scorecardX, "too large", `"3"`, `"1e308"`, "functionName", `initialScore="1e308" functionName`)
+	f(scorecardX, "needs a continuous field", "equal", "lessThan")
+}
+
 func TestReadBoundsTheParts(t *testing.T) {
 	for name, document := range map[string]string{
 		"elements":   "<a>" + strings.Repeat("<a/>", maxParts) + "</a>",

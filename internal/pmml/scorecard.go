@@ -60,22 +60,27 @@ func Scorecard(w io.Writer, meta Meta, card scorecard.Card) error {
 // scoreOutputs are the output fields of a scorecard.
 func scoreOutputs(taken names, card *scorecard.Card) []outputField {
 	points, raw := taken.free("points"), taken.free("rawScore")
-	span := card.High - card.Low
-	var score apply
-	if card.Linear {
-		score = call("/", call("-", ref(raw), literal(card.Low)), literal(span))
-	} else {
-		x := call("/", call("*", literal(-scorecard.SigmoidSteepness), call("-", ref(raw), literal((card.Low+card.High)/2))), literal(span))
-		score = call("/", literal(1), call("+", literal(1), call("exp", x)))
-	}
 	return []outputField{
 		{Name: points, OpType: continuous, DataType: typeDouble, Feature: "predictedValue"},
 		{
 			Name: raw, OpType: continuous, DataType: typeDouble, Feature: "transformedValue",
-			Expression: call("min", call("max", ref(points), literal(card.Low)), literal(card.High)),
+			Expression: clamped(points, card),
 		},
-		{Name: taken.free("score"), OpType: continuous, DataType: typeDouble, Feature: "transformedValue", Expression: score},
+		{Name: taken.free("score"), OpType: continuous, DataType: typeDouble, Feature: "transformedValue", Expression: normalized(raw, card)},
 	}
+}
+
+func clamped(points string, card *scorecard.Card) apply {
+	return call("min", call("max", ref(points), literal(card.Low)), literal(card.High))
+}
+
+func normalized(raw string, card *scorecard.Card) apply {
+	span := literal(card.High - card.Low)
+	if card.Linear {
+		return call("/", call("-", ref(raw), literal(card.Low)), span)
+	}
+	x := call("/", call("*", literal(-scorecard.SigmoidSteepness), call("-", ref(raw), literal((card.Low+card.High)/2))), span)
+	return call("/", literal(1), call("+", literal(1), call("exp", x)))
 }
 
 // fieldTypes finds the type of every field from what the rules compare it with,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/client"
@@ -61,8 +62,37 @@ func (c *modelsImport) Run(ctx limited, env *environment, engine *client.Client)
 	if err != nil {
 		return err
 	}
+	if name := underscored(c.Format, model); name != "" {
+		fmt.Fprintf(env.err, "note: LightGBM writes a space in a name as \"_\". Send inputs by the names in the file, such as %q: with a space they count as missing.\n", name)
+	}
 	if c.JSON {
 		return printJSON(env.out, m)
 	}
 	return printModel(env.out, &m)
+}
+
+// underscored returns a feature of a LightGBM model whose name may have had a space, or "".
+// The engine has accepted the model.
+func underscored(format string, model json.RawMessage) string {
+	var m struct {
+		Names   []string        `json:"feature_names"`
+		Columns json.RawMessage // they have the true names
+	}
+	switch format {
+	case api.FormatLightGBMJSON:
+		_ = json.Unmarshal(model, &m)
+	case api.FormatLightGBMText:
+		var text string
+		if json.Unmarshal(model, &text) == nil && !strings.Contains(text, "\npraetor_columns:") {
+			_, text, _ = strings.Cut(text, "\nfeature_names=")
+			text, _, _ = strings.Cut(text, "\n")
+			m.Names = strings.Fields(text)
+		}
+	}
+	for _, name := range m.Names {
+		if m.Columns == nil && strings.Contains(name, "_") {
+			return name
+		}
+	}
+	return ""
 }

@@ -310,7 +310,9 @@ paths:
         praetor: a document of /export as it is, with all versions and their states; its key and name stay unless the document gets others
         beside them (`key`, `name`). It may also be the member model of an object with its format.
         lightgbm_text: the text of LightGBM's model file. lightgbm_json: the object that LightGBM's dump_model gives.
-        xgboost_json: the object that XGBoost's save_model writes, of a gbtree for binary:logistic with feature names. They make a
+        Inputs have the names in the file, where LightGBM has written each space as "_".
+        xgboost_json: the object that XGBoost's save_model writes, of a gbtree for binary:logistic with feature names and at most 600,000 nodes;
+        trees after its best_iteration are left out. They make a
         gradient_boosted model and need key and name. pmml: the text of a PMML 4 document with a Scorecard or a binary RegressionModel, as /export writes them and other
         tools do; what would change its scores and has no form here is refused. In the registry an imported model starts as a draft. A configuration's secrets
         are not in an export: give config with them. The body may have 64 MiB.

@@ -59,6 +59,9 @@ func (c *Cell) appendText(b []byte) []byte {
 	case Int:
 		return strconv.AppendInt(b, c.Int, 10)
 	case Float:
+		if math.Abs(c.Float) < 1<<53 && c.Float == math.Trunc(c.Float) { // pandas stores ids so if one is missing
+			return strconv.AppendInt(b, int64(c.Float), 10)
+		}
 		return strconv.AppendFloat(b, c.Float, 'g', -1, 64)
 	}
 	return b

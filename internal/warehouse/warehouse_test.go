@@ -322,3 +322,10 @@ func TestReadAllocates(t *testing.T) {
 		t.Errorf("a row: got %v allocations, want 0", n)
 	}
 }
+
+func TestAnIDIsTheSameAsAFloat(t *testing.T) {
+	c := Cell{Type: Float, Float: 1234001}
+	if got := string(c.appendText(nil)); got != "1234001" {
+		t.Errorf("got %q, want what an integer column gives", got)
+	}
+}

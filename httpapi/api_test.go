@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/internal/engine"
+	"github.com/praetor-engine/praetor/internal/testenv"
 )
 
 const operatorKey = "operator-key-of-the-tests"
@@ -139,7 +140,7 @@ func (a *realServer) conforms(method, path, body string, headers []string, r *re
 	a.t.Helper()
 	bare, _, _ := strings.Cut(path, "?")
 	rt, params := a.match(method, bare)
-	if rt == nil {
+	if rt == nil || testenv.Race { // the same tests run without the race detector, which makes this check very slow
 		return
 	}
 	item := a.spec.Paths.Value(rt.path)

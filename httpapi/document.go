@@ -12,6 +12,7 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -48,8 +49,10 @@ type document struct {
 	page []byte
 }
 
-// loadDocument makes the served forms of the description.
-func loadDocument() (*document, error) {
+var loadDocument = sync.OnceValues(makeDocument)
+
+// makeDocument makes the served forms of the description.
+func makeDocument() (*document, error) {
 	var all any
 	if err := yaml.Unmarshal(openapiYAML, &all); err != nil {
 		return nil, fmt.Errorf("httpapi: openapi.yaml: %w", err)

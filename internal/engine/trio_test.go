@@ -51,6 +51,13 @@ func trioOf(t *testing.T, prepare func(dir, id string, peers []cluster.Peer), ch
 	for _, n := range nodes {
 		until(t, n.ctx, func() bool { return n.Ready() == nil })
 	}
+	t.Cleanup(func() { // while there is a quorum: the last node to stop would wait for one
+		for _, n := range nodes {
+			n.Engine.stop()
+			n.Background.Wait()
+			n.replicateLast(n.ctx)
+		}
+	})
 	return nodes
 }
 

@@ -26,6 +26,18 @@ type Founders struct {
 	DataDir string // empty, or not there yet
 	NodeID  string
 	Peers   []members.Peer // as Config.Peers; none: this node alone
+	// Earlier is how many clusters were restored and used since the backup was taken.
+	Earlier uint8
+}
+
+// restoreLeap is how many log indexes a restore leaves out. Ids of events and interactions are made
+// of indexes, and other systems know those that the old cluster used after the backup. At 10,000
+// entries a second it takes three years to use so many; 8,000 leaps stay exact in a float64.
+const restoreLeap = 1 << 40
+
+// index is the log index after which the new cluster begins.
+func (f *Founders) index(backup *snapshot.Manifest) uint64 {
+	return backup.Index + (1+uint64(f.Earlier))*restoreLeap
 }
 
 // configuration is the membership of the new cluster. A node alone has its id for an
@@ -81,7 +93,7 @@ func restoreInto(f *Founders, received string, backup io.Reader) (m *snapshot.Ma
 		return m, err
 	}
 	// The identity last: without it nothing starts from this directory.
-	if err := writeDurably(filepath.Join(f.DataDir, HighWaterName), encodeHighWater(m.Index)); err != nil {
+	if err := writeDurably(filepath.Join(f.DataDir, HighWaterName), encodeHighWater(f.index(m))); err != nil {
 		return m, err
 	}
 	return m, writeIdentity(filepath.Join(f.DataDir, IdentityName), identity{
@@ -98,7 +110,7 @@ func restoredID(f *Founders, m *snapshot.Manifest) (c members.ClusterID) {
 	for _, s := range founders {
 		fmt.Fprintf(h, "%s=%s\n", s.ID, s.Address)
 	}
-	fmt.Fprintf(h, "%d %d %d\n", m.Term, m.Index, m.CreatedMS)
+	fmt.Fprintf(h, "%d %d %d\n", m.Term, f.index(m), m.CreatedMS)
 	for _, file := range m.Files {
 		fmt.Fprintf(h, "%s %d %08x\n", file.Name, file.Size, file.CRC32C)
 	}
@@ -115,7 +127,7 @@ func refound(f *Founders, src *snapshot.Source) error {
 	}
 	old := src.Manifest()
 	founders := f.configuration()
-	conf, err := encodeMembership(founders, old.Index)
+	conf, err := encodeMembership(founders, f.index(old))
 	if err != nil {
 		return err
 	}
@@ -127,7 +139,7 @@ func refound(f *Founders, src *snapshot.Source) error {
 	if err != nil {
 		return err
 	}
-	w, err := to.Create(snapshot.Meta{Term: old.Term, Index: old.Index, Configuration: conf})
+	w, err := to.Create(snapshot.Meta{Term: old.Term, Index: f.index(old), Configuration: conf})
 	if err != nil {
 		return err
 	}

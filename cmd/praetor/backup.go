@@ -127,10 +127,11 @@ func verifyBackup(ctx context.Context, env *environment, path string) error {
 }
 
 type restoreCommand struct {
-	File   string   `arg:"" help:"The backup, a file or s3://BUCKET/NAME."`
-	Data   string   `env:"PRAETOR_DATA" default:"./data" type:"path" help:"The node's data directory, empty or absent (${env}; ${default})."`
-	NodeID string   `env:"PRAETOR_NODE_ID" default:"node-1" help:"The node's id (${env}; ${default})."`
-	Peers  []string `env:"PRAETOR_PEERS" placeholder:"ID=HOST:PORT,…" help:"The nodes that found the new cluster, as serve has them, the same on each; none: this node alone (${env})."`
+	File    string   `arg:"" help:"The backup, a file or s3://BUCKET/NAME."`
+	Data    string   `env:"PRAETOR_DATA" default:"./data" type:"path" help:"The node's data directory, empty or absent (${env}; ${default})."`
+	NodeID  string   `env:"PRAETOR_NODE_ID" default:"node-1" help:"The node's id (${env}; ${default})."`
+	Peers   []string `env:"PRAETOR_PEERS" placeholder:"ID=HOST:PORT,…" help:"The nodes that found the new cluster, as serve has them, the same on each; none: this node alone (${env})."`
+	Earlier uint8    `name:"earlier-restores" placeholder:"N" help:"How many restores were in use since this backup was taken, so that new ids differ from theirs too. The same on every founder."`
 }
 
 func (c *restoreCommand) Run(ctx context.Context, env *environment) error {
@@ -139,7 +140,7 @@ func (c *restoreCommand) Run(ctx context.Context, env *environment) error {
 		return err
 	}
 	m, err := readBackup(ctx, c.File, func(from io.Reader) (*snapshot.Manifest, error) {
-		return cluster.RestoreBackup(cluster.Founders{DataDir: c.Data, NodeID: c.NodeID, Peers: peers}, from)
+		return cluster.RestoreBackup(cluster.Founders{DataDir: c.Data, NodeID: c.NodeID, Peers: peers, Earlier: c.Earlier}, from)
 	})
 	if err != nil {
 		return err

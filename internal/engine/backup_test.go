@@ -69,6 +69,34 @@ func TestBackupFoundsANewCluster(t *testing.T) {
 	wantError(t, "RestoreBackup() into a directory in use", err, decision.KindConflict, "")
 }
 
+// fromBackup starts a node that is restored after some earlier restores.
+func fromBackup(t *testing.T, backup []byte, earlier uint8, options ...func(*Config)) *node {
+	t.Helper()
+	dir := t.TempDir()
+	if _, err := cluster.RestoreBackup(cluster.Founders{DataDir: dir, NodeID: "n1", Earlier: earlier}, bytes.NewReader(backup)); err != nil {
+		t.Fatalf("RestoreBackup() = %v", err)
+	}
+	return start(t, dir, options...)
+}
+
+// Events after a restore come after those that were lost with it: ids are new, and cursors go on.
+func TestRestoreUsesNoIDAgain(t *testing.T) {
+	n := fresh(t)
+	backup := n.backup()
+	for earlier := range uint8(2) {
+		for _, key := range []string{"a", "b", "c", "d", "e"} {
+			n.model(key, decision.Bayesian)
+		}
+		cursor := n.head()
+		n.stop()
+		n = fromBackup(t, backup, earlier)
+		n.model("new", decision.Bayesian)
+		if got := n.head(); !cursor.Less(got) {
+			t.Errorf("after %d earlier restores: the new event is %s, want one after %s", earlier, got, cursor)
+		}
+	}
+}
+
 // Three nodes restored from one backup are one cluster.
 func TestBackupFoundsThreeNodes(t *testing.T) {
 	n := lived(t)

@@ -316,3 +316,30 @@ func TestLakeHasDecisions(t *testing.T) {
 	}
 	until(t, n.ctx, func() bool { return len(inFiles()) == 20 })
 }
+
+// A tenant does not read the files of a deleted one with its id.
+func TestLakeOfADeletedTenantIsNotRead(t *testing.T) {
+	dir := t.TempDir()
+	n := fresh(t, into(dir), func(c *Config) { c.Lake.RemoveAfter = time.Hour })
+	n.record(mixed(30)...)
+	n.wantLake(dir)
+	must1(n.Access.DeleteTenant(n.ctx, core.Write{}, n.tenant))
+	if _, _, err := n.Access.CreateTenant(n.ctx, core.Write{}, n.tenant, "Another"); err != nil {
+		t.Fatal(err)
+	}
+	_, err := n.Lakes.Outcomes(n.ctx, n.tenant, lakes.Period{To: decision.DateOf(now()) + 1})
+	wantError(t, "Outcomes()", err, decision.KindUnprocessable, "")
+}
+
+// After a restore the lake loses what the backup does not have, also if nothing is recorded.
+func TestLakeAfterARestore(t *testing.T) {
+	dir := t.TempDir()
+	n := fresh(t, into(dir))
+	n.record(mixed(10)...)
+	until(t, n.ctx, func() bool { return len(core.Part[*lake.Lake](n.Core).State().Positions) > 0 })
+	backup := n.backup()
+	n.record(mixed(20)...)
+	n.wantLake(dir)
+	n.stop()
+	fromBackup(t, backup, 0, into(dir)).wantLake(dir)
+}

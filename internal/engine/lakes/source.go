@@ -30,6 +30,9 @@ func (l *Lakes) Outcomes(ctx context.Context, tenant string, p Period) (*Outcome
 	if err := l.check(ctx); err != nil {
 		return nil, l.unreadable(err)
 	}
+	if l.state().Leaving(tenant) {
+		return nil, decision.Errorf(decision.KindUnprocessable, "the lake has nothing of this tenant until the files of a deleted one with its id are removed; train on the history, or later")
+	}
 	files, err := lakefile.Days(ctx, l.store, tenant, p.From, p.To)
 	if err != nil {
 		return nil, l.unreadable(err)

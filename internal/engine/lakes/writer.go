@@ -134,8 +134,8 @@ func (w *Writer) write(ctx context.Context, now time.Time) error {
 	upTo := w.Machine.History.Applied()
 	tenants := w.Machine.Directory.Tenants()
 	for _, t := range sorted(tenants) {
-		if w.state().Leaving(t.ID) {
-			continue // a former tenant of this name
+		if w.state().Leaving(t.ID) || t.Place == catalogue.Arriving {
+			continue // the files are of a former tenant of this name, or the history is not complete
 		}
 		if err := w.tenant(ctx, &t, upTo, now); err != nil {
 			return err
@@ -165,8 +165,13 @@ func (w *Writer) tenant(ctx context.Context, t *catalogue.Tenant, upTo uint64, n
 			return err
 		}
 		dayOver := decision.DateOf(position.At) != decision.DateOf(decision.TimeOf(now))
-		if some, err := anything(ctx, history, p.through, upTo); err != nil || !some && (!dayOver || len(p.files) == 0) {
+		switch some, err := anything(ctx, history, p.through, upTo); {
+		case err != nil:
 			return err
+		case !some && p.through == p.after:
+			return w.clear(ctx, p)
+		case !some && (!dayOver || len(p.files) == 0):
+			return nil
 		}
 		r, err := lakefile.Measure(ctx, history, t.ID, p.after, upTo, w.config.Limits)
 		if err != nil {
@@ -185,6 +190,17 @@ func (w *Writer) tenant(ctx context.Context, t *catalogue.Tenant, upTo uint64, n
 			return err
 		}
 	}
+}
+
+// clear deletes the files of a range without interactions: they are of a log that a restored
+// backup does not have.
+func (w *Writer) clear(ctx context.Context, p *progress) error {
+	for ; len(p.files) > 0; p.files = p.files[1:] {
+		if err := w.store.Delete(ctx, p.files[0].Name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // progress returns how far a tenant's range is that begins after a log index.

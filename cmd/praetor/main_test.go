@@ -556,7 +556,13 @@ func TestMainIsSmall(t *testing.T) {
 // A file is imported under its name, and what is wrong with it is said by line.
 func TestImportOutcomes(t *testing.T) {
 	clearEnvironment(t)
-	f := newFake(t)
+	answers := make(chan string, 3)
+	answers <- `{"succeeded":1}`
+	answers <- `{"errors":[{"index":0,"error":{"code":"BAD_REQUEST","message":"outcome: unknown"}}]}`
+	answers <- `{"errors":[{"index":0,"error":{"code":"CONFLICT","reason":"idempotency_key_reused"}}]}`
+	close(answers)
+	f := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, <-answers) }))
+	defer f.Close()
 	code, out, errs := command(t, "outcomes import testdata/july.ndjson --key prk_test --url "+f.URL)
 	want := []string{"line 3: ", `"oferId"`, "line 4: outcome: unknown", "recorded 1 outcomes (0 were there already) as import july", "praetor outcomes undo july"}
 	for _, part := range want {
@@ -566,6 +572,9 @@ func TestImportOutcomes(t *testing.T) {
 	}
 	if code == 0 || !strings.Contains(errs, "2 outcomes were refused") {
 		t.Errorf("code %d, %q, want that two were refused", code, errs)
+	}
+	if code, _, errs := command(t, "outcomes import testdata/july.ndjson --key prk_test --url "+f.URL); code == 0 || !strings.Contains(errs, "--import-id") {
+		t.Errorf("the name of another file: code %d, %q", code, errs)
 	}
 	if code, _, errs := command(t, "outcomes import - --key prk_test --url "+f.URL); code == 0 || !strings.Contains(errs, "--import-id") {
 		t.Errorf("standard input without a name: code %d, %q", code, errs)

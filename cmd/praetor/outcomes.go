@@ -70,7 +70,9 @@ func (c *outcomesImport) Run(ctx context.Context, env *environment) error {
 		defer file.Close()
 	}
 	sum := importSummary{ImportID: c.ImportID, Errors: []string{}}
-	if err := c.send(ctx, engine, file, &sum); err != nil {
+	if err := c.send(ctx, engine, file, &sum); errors.Is(err, errNameTaken) {
+		return fmt.Errorf("import %s: %w", c.ImportID, err)
+	} else if err != nil {
 		return fmt.Errorf("after %d outcomes: %w; run it again to go on", sum.Recorded+sum.Duplicates, err)
 	}
 	if err := c.print(env, &sum); err != nil {
@@ -93,7 +95,10 @@ func (c *outcomesImport) print(env *environment, sum *importSummary) error {
 	return err
 }
 
-// send records the outcomes of all lines.
+var errNameTaken = errors.New("another file was imported under this name, so nothing was recorded; give this one its own with --import-id, or undo the other")
+
+// send records the outcomes of all lines. The first goes alone: it shows whether the import's name
+// is that of another file.
 func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.Reader, sum *importSummary) error {
 	name := sha256.Sum256([]byte(c.ImportID)) // a bound on the length
 	prefix := "import:" + hex.EncodeToString(name[:8]) + ":"
@@ -101,6 +106,7 @@ func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.
 	lines.Buffer(nil, 1<<20)
 	var batch []api.Outcome
 	var numbers []int
+	first := true
 	flush := func() error {
 		if len(batch) == 0 {
 			return nil
@@ -112,9 +118,12 @@ func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.
 		sum.Recorded += done.Succeeded
 		sum.Duplicates += done.Duplicates
 		for _, e := range done.Errors {
+			if first && strings.HasPrefix(batch[0].IdempotencyKey, prefix) && e.Error.Reason == "idempotency_key_reused" {
+				return errNameTaken
+			}
 			sum.refuse(numbers[e.Index], e.Error.Message)
 		}
-		batch, numbers = batch[:0], numbers[:0]
+		batch, numbers, first = batch[:0], numbers[:0], false
 		return nil
 	}
 	for number := 1; lines.Scan(); number++ {
@@ -134,7 +143,7 @@ func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.
 			o.IdempotencyKey = prefix + strconv.Itoa(number)
 		}
 		batch, numbers = append(batch, o), append(numbers, number)
-		if len(batch) == importBatch {
+		if first || len(batch) == importBatch {
 			if err := flush(); err != nil {
 				return err
 			}

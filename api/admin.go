@@ -16,6 +16,8 @@ type Tenant struct {
 	// until when it waits to be moved on.
 	Place string `json:"place,omitempty"`
 	Until Time   `json:"until,omitempty"`
+	// Attempt names the last attempt to move it.
+	Attempt string `json:"attempt,omitempty"`
 }
 
 // Sandbox is a sandbox with the key to it, which is shown this once.

@@ -14,8 +14,12 @@ import (
 	"github.com/praetor-engine/praetor/api"
 )
 
-// Move says where a tenant is that moves to another cluster: home, copying, leaving, left or
-// entering. After the lease it is at home again; 0 is for good.
+// Attempt makes Move, Copy or Delete of a tenant a step of one attempt to move it. The step is
+// refused when another attempt has taken over. Delete then takes only a copy that is not in use.
+func Attempt(name string) Option { return with("attempt", name) }
+
+// Move says where a tenant is that moves to another cluster: home, copying, leaving, left,
+// arriving or entering. After the lease it is at home again; 0 is for good.
 func (c *Tenants) Move(ctx context.Context, id, place string, lease time.Duration, opts ...Option) (api.Tenant, error) {
 	body := struct {
 		Place string `json:"place"`
@@ -32,8 +36,8 @@ const (
 )
 
 // Copy sends a tenant, or a part of it, to another cluster. after leaves out interactions up to a
-// position, which an earlier call returned.
-func (c *Tenants) Copy(ctx context.Context, id, of string, after uint64, to *Tenants) (position uint64, err error) {
+// position, which an earlier call returned. The options are for the other cluster.
+func (c *Tenants) Copy(ctx context.Context, id, of string, after uint64, to *Tenants, opts ...Option) (position uint64, err error) {
 	r, w := io.Pipe()
 	go func() {
 		query := url.Values{"of": {of}, "after": {strconv.FormatUint(after, 10)}}
@@ -58,7 +62,7 @@ func (c *Tenants) Copy(ctx context.Context, id, of string, after uint64, to *Ten
 			into = CopyAll
 			position, _ = binary.Uvarint(piece)
 		}
-		if err := to.do(ctx, call{method: http.MethodPost, path: pathTo(tenantsPath, id, "import"), query: url.Values{"of": {into}}, body: piece}, nil, nil); err != nil {
+		if err := to.do(ctx, call{method: http.MethodPost, path: pathTo(tenantsPath, id, "import"), query: url.Values{"of": {into}}, body: piece}, opts, nil); err != nil {
 			return 0, err
 		}
 	}

@@ -69,6 +69,13 @@ func (s *Server) createTenant(rq *request) error {
 }
 
 func (s *Server) deleteTenant(rq *request) error {
+	if rq.query.Has("attempt") {
+		attempt, err := rq.queryText("attempt")
+		if err != nil {
+			return err
+		}
+		return rq.replyDeleted(s.engine.Cells.Discard(rq.ctx, rq.write(), rq.param(), attempt))
+	}
 	return rq.replyDeleted(s.engine.Access.DeleteTenant(rq.ctx, rq.write(), rq.param()))
 }
 

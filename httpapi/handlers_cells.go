@@ -39,15 +39,19 @@ func (s *Server) moveTenant(rq *request) error {
 	var lease uint64
 	d := &rq.decoder
 	if err := rq.form(fields{
-		"place":        set(&to, oneOf(d, home, catalogue.Copying, catalogue.Leaving, catalogue.Left, catalogue.Entering)),
+		"place":        set(&to, oneOf(d, home, catalogue.Copying, catalogue.Leaving, catalogue.Left, catalogue.Arriving, catalogue.Entering)),
 		"leaseSeconds": set(&lease, func() uint64 { return d.whole(1, uint64(cells.MaxLease.Seconds())) }),
 	}, "place"); err != nil {
+		return err
+	}
+	attempt, err := rq.queryText("attempt")
+	if err != nil {
 		return err
 	}
 	if to == home {
 		to = catalogue.Home
 	}
-	return rq.changed(s.engine.Cells.Move(rq.ctx, rq.write(), rq.param(), to, time.Duration(lease)*time.Second))
+	return rq.changed(s.engine.Cells.Move(rq.ctx, rq.write(), rq.param(), attempt, to, time.Duration(lease)*time.Second))
 }
 
 // exportTenant answers with a tenant in pieces, each after its length, 4 bytes, big endian. A
@@ -68,6 +72,12 @@ func (s *Server) exportTenant(rq *request) error {
 	if err := rq.findTenant(id); err != nil {
 		return err
 	}
+	release := func() {}
+	if of != movesDecisions {
+		if release, err = s.engine.Cells.Reserve(ctx); err != nil {
+			return err
+		}
+	}
 	r, w := io.Pipe()
 	write := func(piece []byte) error {
 		_, err := w.Write(append(binary.BigEndian.AppendUint32(make([]byte, 0, 4+len(piece)), uint32(len(piece))), piece...))
@@ -80,6 +90,7 @@ func (s *Server) exportTenant(rq *request) error {
 		} else {
 			err = s.engine.Cells.Export(ctx, id, after, of == movesInteractions, write)
 		}
+		release()
 		if err == nil {
 			err = write(nil)
 		} else {
@@ -104,5 +115,9 @@ func (s *Server) importTenant(rq *request) error {
 		}
 		return rq.replyEmpty()
 	}
-	return rq.replyDeleted(s.engine.Cells.Import(rq.ctx, rq.write(), rq.param(), rq.body))
+	attempt, err := rq.queryText("attempt")
+	if err != nil {
+		return err
+	}
+	return rq.replyDeleted(s.engine.Cells.Import(rq.ctx, rq.write(), rq.param(), attempt, rq.body))
 }

@@ -2739,6 +2739,7 @@ paths:
       summary: Delete a tenant and everything it has
       parameters:
         - {$ref: "#/components/parameters/TenantID"}
+        - {name: attempt, in: query, description: "delete it only if it is `arriving`, `entering` or `left` in this attempt of a move; 409 otherwise", schema: {type: string, maxLength: 255}}
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -2769,6 +2770,7 @@ paths:
         `home` ends a move, in either cluster.
       parameters:
         - {$ref: "#/components/parameters/TenantID"}
+        - {name: attempt, in: query, description: "names one attempt to move the tenant. `copying` begins it in the old cluster. `arriving` needs it, and makes the tenant in the new one. Other steps get 409 unless it is the tenant's", schema: {type: string, maxLength: 255}}
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -2843,10 +2845,11 @@ paths:
       x-role: operator
       summary: Take a piece of a tenant that moves here
       description: |
-        The first piece makes a tenant that is `arriving`: nobody can use it. When all are there, `move` to `entering` makes it what it was in the
+        `move` to `arriving`, or the first piece without an `attempt`, makes a tenant that is `arriving`: nobody can use it. When all are there, `move` to `entering` makes it what it was in the
         other cluster. Delete it to give up. A piece may be sent again.
       parameters:
         - {$ref: "#/components/parameters/TenantID"}
+        - {name: attempt, in: query, description: "take the piece only if the tenant is `arriving` in this attempt; 409 otherwise", schema: {type: string, maxLength: 255}}
         - {name: of, in: query, description: what the piece was exported as, schema: {type: string, enum: [all, decisions], default: all}}
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -6386,11 +6389,12 @@ components:
         expiresAt: {type: string, format: date-time, description: "of a sandbox: when it is deleted"}
         place: {type: string, enum: [copying, leaving, left, arriving, entering], description: "of a tenant that moves to another cluster, or from one"}
         until: {type: string, format: date-time, description: "when it is at home again unless somebody moves it on"}
+        attempt: {type: string, description: the last attempt to move it}
     TenantMove:
       type: object
       required: [place]
       properties:
-        place: {type: string, enum: [home, copying, leaving, left, entering]}
+        place: {type: string, enum: [home, copying, leaving, left, arriving, entering]}
         leaseSeconds: {type: integer, minimum: 1, maximum: 3600, description: "after which the tenant is at home again; never unless given"}
     JoinRequest:
       type: object

@@ -2,7 +2,11 @@ package app
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"net/http"
+	"sync/atomic"
 	"testing"
 
 	"github.com/praetor-engine/praetor/api"
@@ -77,5 +81,149 @@ func TestMove(t *testing.T) {
 	}
 	if _, err := m.Run(t.Context()); err == nil {
 		t.Error("a tenant that is gone was moved")
+	}
+}
+
+// stepper calls a function before each request. An error of it ends the request.
+type stepper func() error
+
+func (s stepper) RoundTrip(r *http.Request) (*http.Response, error) {
+	if err := s(); err != nil {
+		return nil, err
+	}
+	return (&http.Transport{DisableKeepAlives: true}).RoundTrip(r)
+}
+
+// stepped returns a move that calls before with the number of each request.
+func stepped(t *testing.T, id, from, to string, before func(step int) error) *moving.Move {
+	var step atomic.Int32
+	operator := func(url string) *client.Client {
+		config := client.DefaultConfig(url, operatorKey)
+		config.MaxRetries, config.HTTP = 0, &http.Client{Transport: stepper(func() error { return before(int(step.Add(1))) })}
+		c, err := client.New(config)
+		if err != nil {
+			t.Error(err)
+		}
+		return c
+	}
+	return &moving.Move{TenantID: id, From: operator(from), To: operator(to), Switch: func(context.Context) error { return nil }}
+}
+
+// A move stalls before one of its requests, and another command runs meanwhile. One more
+// run at most completes the move, with the whole tenant.
+func TestMovesThatOverlap(t *testing.T) {
+	// The requests of a move with one piece.
+	const firstPiece, leaving, entering, left, home, never = 6, 8, 11, 12, 15, 100
+	var urls [3]string
+	for i := range urls {
+		config := defaults(t)
+		config.OperatorKey = operatorKey
+		urls[i] = start(t, config).URL()
+	}
+	run := func(m *moving.Move) error { _, err := m.Run(t.Context()); return err }
+	undo := (*moving.Move).Undo
+	for i, other := range []struct {
+		name          string
+		do            func(*moving.Move) error
+		from, to, end int // it is killed before request end
+		at            []int
+	}{
+		{"move", run, 0, 1, never, []int{entering, home}},
+		{"move killed at 4", run, 0, 1, 4, []int{leaving, left}},
+		{"move killed at 5", run, 0, 1, 5, []int{firstPiece, leaving}},
+		{"move to a namesake", run, 0, 2, never, []int{home}},
+		{"undo", undo, 0, 1, never, []int{home}},
+		{"undo swapped", undo, 1, 0, never, []int{leaving}},
+		{"undo to itself", undo, 0, 0, never, []int{leaving}},
+	} {
+		t.Run(other.name, func(t *testing.T) {
+			for _, at := range other.at {
+				id := fmt.Sprintf("t%d-%d", i, at)
+				withOutcome(t, urls[0], id)
+				withOutcome(t, urls[2], id)
+				move := func(from, to, end int) *moving.Move {
+					return stepped(t, id, urls[from], urls[to], func(step int) error {
+						if step >= end {
+							return errors.New("killed")
+						}
+						return nil
+					})
+				}
+				first := run(stepped(t, id, urls[0], urls[1], func(step int) error {
+					if step == at {
+						err := other.do(move(other.from, other.to, other.end))
+						if other.to != 1 && err == nil || other.name == "move" && err != nil {
+							t.Errorf("before request %d: the other command = %v", at, err)
+						}
+					}
+					return nil
+				}))
+				last := run(move(0, 1, never))
+				if old, moved := interactions(t, urls[0], id), interactions(t, urls[1], id); old != 0 || moved != 1 {
+					t.Errorf("before request %d: the clusters have %d and %d interactions, want 0 and 1; the runs: %v; %v", at, old, moved, first, last)
+				}
+			}
+		})
+	}
+}
+
+// withOutcome makes a tenant with one outcome.
+func withOutcome(t *testing.T, url, id string) {
+	t.Helper()
+	_, err := newClient(t, url, operatorKey, "").Tenants.Create(t.Context(), id, id)
+	if err == nil {
+		_, err = newClient(t, url, operatorKey, id).Respond(t.Context(), api.Outcome{CustomerID: "c1", OfferID: "o1", Outcome: "accept", IdempotencyKey: "one"})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// interactions counts those of a tenant that can be read, whatever their total says.
+func interactions(t *testing.T, url, id string) int {
+	t.Helper()
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url+"/api/v1/interaction-history", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Header = http.Header{"Authorization": {"Bearer " + operatorKey}, "X-Tenant-Id": {id}}
+	answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer answer.Body.Close()
+	var list struct{ Data []struct{} }
+	if err := json.NewDecoder(answer.Body).Decode(&list); err != nil {
+		t.Fatal(err)
+	}
+	return len(list.Data)
+}
+
+// An undo that stalls while the move ends does not delete the tenant where it is now.
+func TestLateUndo(t *testing.T) {
+	var urls [2]string
+	for i := range urls {
+		config := defaults(t)
+		config.OperatorKey = operatorKey
+		urls[i] = start(t, config).URL()
+	}
+	for at := 2; at <= 3; at++ {
+		id := fmt.Sprint("t", at)
+		withOutcome(t, urls[0], id)
+		m := stepped(t, id, urls[0], urls[1], func(int) error { return nil })
+		broken := *m
+		broken.Switch = func(context.Context) error { return errors.ErrUnsupported }
+		if _, err := broken.Run(t.Context()); !errors.Is(err, errors.ErrUnsupported) {
+			t.Fatalf("Run() = %v, want the error of the switch", err)
+		}
+		err := stepped(t, id, urls[0], urls[1], func(step int) (err error) {
+			if step == at {
+				_, err = m.Run(t.Context())
+			}
+			return err
+		}).Undo()
+		if n := interactions(t, urls[1], id); err == nil || n != 1 {
+			t.Errorf("before request %d: Undo() = %v and leaves %d interactions, want an error and 1", at, err, n)
+		}
 	}
 }

@@ -1,6 +1,9 @@
 package catalogue
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
@@ -24,6 +27,9 @@ type Move struct {
 	// Until is when a tenant is Home again that is Copying or Leaving, by the clock that measures
 	// lifetimes: who moves it may be gone.
 	Until decision.Time `json:"until,omitempty" since:"6"`
+	// Attempt names the last attempt to move the tenant. Steps of any other are refused. It stays
+	// when the tenant is Home: it proves to the old cluster that its copy is not the last one.
+	Attempt string `json:"attempt,omitempty" since:"8"`
 }
 
 // At returns the place at a time.
@@ -32,6 +38,46 @@ func (m *Move) At(steady decision.Time) Place {
 		return Home
 	}
 	return m.Place
+}
+
+// from lists from where a tenant may come to a place.
+var from = map[Place][]Place{
+	Copying:  {Home, Copying},
+	Leaving:  {Copying, Leaving},
+	Left:     {Leaving, Left},
+	Entering: {Arriving},
+	Home:     {Home, Copying, Leaving, Left, Entering},
+}
+
+// CheckStep returns why an attempt cannot take the tenant to a place. Copying begins an attempt,
+// and ends the one before unless the tenant has left.
+func (m *Move) CheckStep(to Place, attempt string, steady decision.Time) error {
+	if to != Copying {
+		if err := m.checkAttempt(attempt); err != nil {
+			return err
+		}
+	}
+	at := m.At(steady)
+	if slices.Contains(from[to], at) || to == Copying && at == Leaving && attempt != "" {
+		return nil
+	}
+	return decision.Errorf(decision.KindConflict, "the tenant is %q and cannot become %q", at, to)
+}
+
+// checkAttempt refuses every attempt but the tenant's last one.
+func (m *Move) checkAttempt(attempt string) error {
+	if attempt != m.Attempt {
+		return decision.Errorf(decision.KindConflict, "another move has taken over: the tenant's attempt is %q, got %q", m.Attempt, attempt)
+	}
+	return nil
+}
+
+// CheckDiscard returns why an attempt cannot delete this copy of the tenant.
+func (m *Move) CheckDiscard(attempt string, steady decision.Time) error {
+	if at := m.At(steady); at != Arriving && at != Entering && at != Left {
+		return decision.Errorf(decision.KindConflict, "the tenant is %q in this cluster, so a move cannot delete it", cmp.Or(at, "home"))
+	}
+	return m.checkAttempt(attempt)
 }
 
 // Origin is what a tenant has from the cluster that it came from.

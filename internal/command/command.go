@@ -213,6 +213,9 @@ type CreateTenant struct {
 // DeleteTenant removes a tenant with everything it has.
 type DeleteTenant struct {
 	ID string `json:"id"`
+	// IfCopy refuses unless the tenant is a copy that this Attempt of a move brought or left behind.
+	IfCopy  bool   `json:"ifCopy,omitempty" since:"8"`
+	Attempt string `json:"attempt,omitempty" since:"8"`
 }
 
 // MoveTenant says where a tenant is that moves.
@@ -220,7 +223,8 @@ type MoveTenant struct {
 	ID string          `json:"id" since:"6"`
 	To catalogue.Place `json:"to,omitempty"`
 	// Lease is after how many milliseconds the tenant is at home again.
-	Lease decision.Time `json:"lease,omitempty"`
+	Lease   decision.Time `json:"lease,omitempty"`
+	Attempt string        `json:"attempt,omitempty" since:"8"`
 }
 
 // CreateKey makes an API key; the hash stands for the secret.

@@ -245,7 +245,7 @@ func auditCases(t *testing.T, n *node) []auditCase {
 			return "t9", err
 		}, "", "create", "tenant", `null`, `{"id":"t9","name":"Nine"}`, "operator", 0},
 		{"move a tenant", func(w core.Write) (string, error) {
-			_, _, err := n.Cells.Move(n.ctx, operator(w), "t9", catalogue.Copying, 0)
+			_, _, err := n.Cells.Move(n.ctx, operator(w), "t9", "", catalogue.Copying, 0)
 			return "t9", err
 		}, "", "move", "tenant", `{}`, `{"place":"copying"}`, "operator", 0},
 		{"delete a tenant", func(w core.Write) (string, error) {

@@ -208,7 +208,7 @@ func TestSilenceNextToATenantThatCannotWrite(t *testing.T) {
 	n.newTenant("moving")
 	n.tenant = own
 	for _, to := range []catalogue.Place{catalogue.Copying, catalogue.Leaving} {
-		if _, _, err := n.Cells.Move(n.ctx, core.Write{}, "moving", to, time.Minute); err != nil {
+		if _, _, err := n.Cells.Move(n.ctx, core.Write{}, "moving", "", to, time.Minute); err != nil {
 			t.Fatal(err)
 		}
 	}

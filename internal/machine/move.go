@@ -39,57 +39,52 @@ func waits(m *catalogue.Move, kind command.Kind, steady decision.Time) error {
 	return &decision.Error{Kind: decision.KindUnavailable, Reason: ReasonMoves, Msg: "the tenant is moving to another cluster, which takes writes in a moment; nothing was written, try again"}
 }
 
-// from lists from where a tenant may come to a place.
-var from = map[catalogue.Place][]catalogue.Place{
-	catalogue.Copying:  {catalogue.Home, catalogue.Copying},
-	catalogue.Leaving:  {catalogue.Copying, catalogue.Leaving},
-	catalogue.Left:     {catalogue.Leaving, catalogue.Left},
-	catalogue.Entering: {catalogue.Arriving},
-	catalogue.Home:     {catalogue.Home, catalogue.Copying, catalogue.Leaving, catalogue.Left, catalogue.Entering},
-}
-
 func applyMoveTenant(m *Machine, ctx *entryContext, _ string, c command.MoveTenant) (catalogue.Tenant, error) {
+	var err error
 	t := m.tenants[c.ID]
-	if t == nil {
+	switch {
+	case c.To == catalogue.Arriving:
+		_, err = applyCreateTenant(m, ctx, "", command.CreateTenant{ID: c.ID, Name: c.ID})
+		if t = m.tenants[c.ID]; err != nil {
+			return catalogue.Tenant{}, err
+		}
+	case t == nil:
 		return catalogue.Tenant{}, decision.Errorf(decision.KindNotFound, "tenant %q does not exist", c.ID)
-	}
-	at, allowed := t.At(ctx.steady), false
-	for _, place := range from[c.To] {
-		allowed = allowed || place == at
-	}
-	if !allowed {
-		return t.Tenant, decision.Errorf(decision.KindConflict, "the tenant is %q and cannot become %q", at, c.To)
+	default:
+		if err := t.CheckStep(c.To, c.Attempt, ctx.steady); err != nil {
+			return t.Tenant, err
+		}
 	}
 	if c.To == catalogue.Entering {
 		return m.adopt(ctx, t)
 	}
-	move := catalogue.Move{Place: c.To}
+	move := catalogue.Move{Place: c.To, Attempt: c.Attempt}
 	if c.Lease > 0 {
 		move.Until = ctx.steady + c.Lease
 	}
-	var err error
 	if t.Tenant, err = m.Catalogue.SetMove(c.ID, move); err == nil {
 		m.refreshTenants()
 	}
 	return t.Tenant, err
 }
 
-// applyImportTenant takes pieces of a tenant: after its id and the position up to which its log
-// was when they were read. The first make a tenant that stands for it.
+// applyImportTenant takes pieces of a tenant: after "id" or "id/attempt", and the position up to
+// which its log was when they were read. Without an attempt the first make the tenant.
 func applyImportTenant(m *Machine, ctx *entryContext, _ *command.Header, payload string) (any, error) {
 	id, position, pieces, err := state.ReadPieces(payload)
 	if err != nil {
 		return nil, decision.Errorf(decision.KindBadRequest, "the pieces of a tenant cannot be read: %v", err)
 	}
+	id, attempt, _ := strings.Cut(id, "/")
 	t := m.tenants[id]
 	switch {
-	case t == nil:
-		if _, err := applyCreateTenant(m, ctx, "", command.CreateTenant{ID: id, Name: id}); err != nil {
+	case t == nil && attempt == "":
+		if _, err := applyMoveTenant(m, ctx, "", command.MoveTenant{ID: id, To: catalogue.Arriving}); err != nil {
 			return nil, err
 		}
 		t = m.tenants[id]
-		t.Tenant, _ = m.Catalogue.SetMove(id, catalogue.Move{Place: catalogue.Arriving}) // it is there
-		m.refreshTenants()
+	case t == nil || t.Attempt != attempt:
+		return nil, decision.Errorf(decision.KindConflict, "another move of tenant %q has taken over, or this one was undone", id)
 	case t.Place != catalogue.Arriving:
 		return nil, decision.Errorf(decision.KindConflict, "tenant %q exists already", id)
 	}
@@ -157,7 +152,7 @@ func (m *Machine) adopt(ctx *entryContext, t *tenantRuntime) (catalogue.Tenant, 
 	if err := ctx.batch.Adopt(t.Ordinal, strings.NewReader(summaries)); err != nil {
 		return t.Tenant, incomplete(err)
 	}
-	t.Tenant = m.State.Adopt(&others, t.ID, catalogue.Move{Place: catalogue.Entering})
+	t.Tenant = m.State.Adopt(&others, t.ID, catalogue.Move{Place: catalogue.Entering, Attempt: t.Attempt})
 	return t.Tenant, m.begin(ctx, t, births, observed)
 }
 

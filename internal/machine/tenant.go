@@ -39,6 +39,11 @@ func applyCreateTenant(m *Machine, ctx *entryContext, _ string, c command.Create
 }
 
 func applyDeleteTenant(m *Machine, ctx *entryContext, _ string, c command.DeleteTenant) (Nothing, error) {
+	if t := m.tenants[c.ID]; t != nil && c.IfCopy {
+		if err := t.CheckDiscard(c.Attempt, ctx.steady); err != nil {
+			return Nothing{}, err
+		}
+	}
 	t, models, err := m.Catalogue.DeleteTenant(c.ID)
 	if err != nil {
 		return Nothing{}, err

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -25,8 +24,8 @@ import (
 type Cells struct {
 	*core.Core
 	pending *pending.Store
-	dir     string // of the node's data
-	one     sync.Mutex
+	dir     string        // of the node's data
+	one     chan struct{} // full during an export
 }
 
 // leftovers are directories of exports.
@@ -40,25 +39,54 @@ func New(on *core.Core, remembered *pending.Store, dataDir string) *Cells {
 			on.Log.Warn().Err(err).Msg("the files of an export are left over")
 		}
 	}
-	return &Cells{Core: on, pending: remembered, dir: dataDir}
+	return &Cells{Core: on, pending: remembered, dir: dataDir, one: make(chan struct{}, 1)}
 }
 
 // MaxLease bounds how long a tenant waits for who moves it.
 const MaxLease = time.Hour
 
 // Move says where a tenant is. With a lease it is at home again after that, if nobody moves it on.
-func (s *Cells) Move(ctx context.Context, w core.Write, id string, to catalogue.Place, lease time.Duration) (catalogue.Tenant, core.Receipt, error) {
+// Arriving makes the tenant, empty.
+func (s *Cells) Move(ctx context.Context, w core.Write, id, attempt string, to catalogue.Place, lease time.Duration) (catalogue.Tenant, core.Receipt, error) {
+	if to == catalogue.Arriving {
+		if attempt == "" || lease != 0 {
+			return catalogue.Tenant{}, core.Receipt{}, decision.Invalid("place", "arriving needs an attempt, and takes no lease")
+		}
+		var p decision.Problems
+		if core.CheckTenantID(&p, id); p.Err() != nil {
+			return catalogue.Tenant{}, core.Receipt{}, p.Err()
+		}
+	}
 	w.Principal.TenantID = ""
-	return core.Do[catalogue.Tenant](ctx, s.Core, w.Header(command.KindMoveTenant), command.MoveTenant{ID: id, To: to, Lease: decision.Time(lease.Milliseconds())})
+	return core.Do[catalogue.Tenant](ctx, s.Core, w.Header(command.KindMoveTenant), command.MoveTenant{ID: id, To: to, Lease: decision.Time(lease.Milliseconds()), Attempt: attempt})
+}
+
+// Discard deletes a tenant if it is a copy that the attempt brought or left behind.
+func (s *Cells) Discard(ctx context.Context, w core.Write, id, attempt string) (core.Receipt, error) {
+	w.Principal.TenantID = ""
+	_, receipt, err := core.Do[machine.Nothing](ctx, s.Core, w.Header(command.KindDeleteTenant), command.DeleteTenant{ID: id, IfCopy: true, Attempt: attempt})
+	return receipt, err
+}
+
+// exportWait is how long an export waits for the one before. That of an attempt which was taken
+// over ends with its next piece.
+const exportWait = 3 * time.Second
+
+// Reserve comes before Export: a node has the disk and the memory for one at a time.
+func (s *Cells) Reserve(ctx context.Context) (release func(), err error) {
+	ctx, cancel := context.WithTimeout(ctx, exportWait)
+	defer cancel()
+	select {
+	case s.one <- struct{}{}:
+		return func() { <-s.one }, nil
+	case <-ctx.Done():
+		return nil, decision.Errorf(decision.KindUnavailable, "another move reads a tenant from this node; try again when it has ended")
+	}
 }
 
 // Export calls write with the pieces of a tenant: all of them, or only the interactions that were
 // recorded after a position. A piece begins with the position of its snapshot, a uvarint.
 func (s *Cells) Export(ctx context.Context, id string, after uint64, onlyRows bool, write func(pieces []byte) error) (err error) {
-	if !s.one.TryLock() {
-		return decision.Errorf(decision.KindUnavailable, "another tenant is read from this node, try again later")
-	}
-	defer s.one.Unlock()
 	src, err := s.Node.Latest(ctx)
 	if err != nil {
 		return err
@@ -72,8 +100,8 @@ func (s *Cells) Export(ctx context.Context, id string, after uint64, onlyRows bo
 	return state.ExportTenant(ctx, src, dir, id, after, onlyRows, write)
 }
 
-// Import takes pieces of a tenant. The first make a tenant that nobody can use yet.
-func (s *Cells) Import(ctx context.Context, w core.Write, id string, pieces []byte) (core.Receipt, error) {
+// Import takes pieces of a tenant. Without an attempt the first make a tenant that nobody can use yet.
+func (s *Cells) Import(ctx context.Context, w core.Write, id, attempt string, pieces []byte) (core.Receipt, error) {
 	var p decision.Problems
 	if core.CheckTenantID(&p, id); p.Err() != nil {
 		return core.Receipt{}, p.Err()
@@ -81,6 +109,9 @@ func (s *Cells) Import(ctx context.Context, w core.Write, id string, pieces []by
 	w.Principal.TenantID = ""
 	h := w.Header(command.KindImportTenant)
 	h.Level = command.LevelMoves
+	if attempt != "" {
+		id += "/" + attempt
+	}
 	b := append(wire.AppendString(command.AppendHeader(nil, h), id), pieces...)
 	result, err := s.Propose(ctx, h.Kind, b)
 	if err != nil {

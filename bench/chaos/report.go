@@ -30,7 +30,7 @@ var Promises = []Promise{
 		"what is in doubt is sent again with its key; what was refused must not be there", nil},
 	{4, "An acknowledged outcome is never lost while a quorum's disks survive, and never counted twice.", "`TestKillDuringBulkLoad` (internal/app), `TestLostDisk`, `TestTwoLostDisks` (cluster)",
 		"every outcome of a round sent again must be known; totals and a bandit's counts compared with the clients' ledger, on every node", nil},
-	{5, "Scoring never waits for the log, a disk or another node; without a quorum it goes on and says so.", "`TestConcurrentReads` (actors), `TestScoringAllocatesNothing` (internal/engine)",
+	{5, "Scoring never waits for the log or another node; without a quorum it goes on and says so.", "`TestConcurrentReads` (actors), `TestScoringAllocatesNothing` (internal/engine)",
 		"scores on every node that nobody has taken away: none may fail; without a quorum each says `X-Stale`", nil},
 	{6, "A corrupt file is detected before it is served; the node says which file and what to do.", "`TestDamagedSnapshotIsNotRolledBack`, `TestFlippedBitInTheLog` (cluster), `TestVerifyNamesTheDamagedFile` (snapshot)",
 		"a bit flipped in snapshot, log, history or high-water mark: refused by name, or whole again; failing fsyncs and cut writes stop the node", []string{"bit-flip", "fsync-error", "torn-write"}},

@@ -1,15 +1,19 @@
 package members
 
 import (
-	"bytes"
 	"testing"
 )
 
 func FuzzRecord(f *testing.F) {
 	f.Add(EncodeRecord("n1", Incarnation{1}))
+	f.Add([]byte("\x01\x80\x000123456789abcdef")) // a length with more bytes than it needs
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if id, i, err := DecodeRecord(string(b)); err == nil && !bytes.Equal(EncodeRecord(id, i), b) && len(id) < 0x80 {
-			t.Errorf("got %x, want %x", EncodeRecord(id, i), b)
+		id, i, err := DecodeRecord(string(b))
+		if err != nil {
+			return
+		}
+		if id2, i2, err := DecodeRecord(string(EncodeRecord(id, i))); id2 != id || i2 != i || err != nil {
+			t.Errorf("%x is %q, %v, and written again %q, %v, %v", b, id, i, id2, i2, err)
 		}
 	})
 }

@@ -13,10 +13,10 @@
 //	node, route   who served it, and by which route: score, score-offer-set, score-batch
 //	modelId, modelKey, modelType, version, family
 //	variant, experimentId   where an experiment decided for the model
-//	customerId
+//	customerId, channelId
 //	samplePct     the percentage of the decisions that are logged
 //	features      {name: number, text, boolean or array of texts}: what all candidates share
-//	candidates    [{offerId, score, modelScore, propensity, features, history}] in the
+//	candidates    [{offerId, categoryId, score, modelScore, propensity, features, history}] in the
 //	              order of the request; features are a candidate's own and win,
 //	              history is the customer's with the offer
 //	choice        an offerId of these; null where the engine did not choose
@@ -27,7 +27,7 @@
 //
 //	type          "outcome"
 //	v             1
-//	decisionId, at, node, interactionId, customerId, offerId, modelId, channelId,
+//	decisionId, at, node, interactionId, customerId, offerId, modelId, family, channelId,
 //	importId, outcome, classification, conversionValue
 //
 // A member without a value is left out, except for choice and propensity. A later
@@ -47,7 +47,7 @@
 // Parquet file then. What a crash leaves open is completed at the next start: an
 // incomplete last line is cut off. Between the renaming of a Parquet file and the
 // removal of its lines both are there; a reader that counts a decision once by its
-// id, an outcome once by its interactionId, sees no difference.
+// id and family, an outcome once by its interactionId, sees no difference.
 //
 //	<dir>/<tenant>/<hash>.erase                                     a customer to be erased
 //	<dir>/<tenant>/<hash>.undo                                      an import to be undone

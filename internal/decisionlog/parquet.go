@@ -58,6 +58,7 @@ type parquetCandidate struct {
 	Positives     int64    `parquet:"positives"`
 	Negatives     int64    `parquet:"negatives"`
 	LastContactAt int64    `parquet:"lastContactAt,timestamp(millisecond)"`
+	CategoryID    string   `parquet:"categoryId,optional,dict"`
 }
 
 // rowOf makes a row of a record.
@@ -73,7 +74,7 @@ func rowOf(r *Record) parquetRow {
 		c := &r.Candidates[i]
 		h := c.History.Summary()
 		row.Candidates = append(row.Candidates, parquetCandidate{
-			OfferID: c.OfferID, Score: c.Score, ModelScore: c.ModelScore, Propensity: c.Propensity, Value: c.Value, Features: c.Features.text(),
+			OfferID: c.OfferID, CategoryID: c.CategoryID, Score: c.Score, ModelScore: c.ModelScore, Propensity: c.Propensity, Value: c.Value, Features: c.Features.text(),
 			Impressions: int64(h.Impressions), Positives: int64(h.Positives), Negatives: int64(h.Negatives), LastContactAt: h.LastContactAt,
 		})
 	}
@@ -110,7 +111,7 @@ func (row *parquetRow) record() (*Record, error) {
 	}
 	for i := range row.Candidates {
 		p := &row.Candidates[i]
-		c := CandidateRecord{OfferID: p.OfferID, Score: p.Score, ModelScore: p.ModelScore, Propensity: p.Propensity, Value: p.Value}
+		c := CandidateRecord{OfferID: p.OfferID, CategoryID: p.CategoryID, Score: p.Score, ModelScore: p.ModelScore, Propensity: p.Propensity, Value: p.Value}
 		if c.Features, err = readFeatures(p.Features); err != nil {
 			return nil, err
 		}

@@ -37,6 +37,7 @@ type Decision struct {
 	Family                string
 	Variant, ExperimentID string
 	CustomerID            string
+	ChannelID             string
 	SamplePct             float64
 	Features              decision.Row
 	Candidates            []Candidate
@@ -48,6 +49,7 @@ type Decision struct {
 // Candidate is what could be chosen, with its score.
 type Candidate struct {
 	OfferID    string
+	CategoryID string
 	Score      float64
 	Own        float64 // the model's own score, where evidence adapted it; else NaN
 	Propensity float64 // NaN: not known
@@ -73,6 +75,7 @@ func AppendDecision(dst []byte, d *Decision) []byte {
 	dst = appendOptional(dst, "variant", d.Variant)
 	dst = appendOptional(dst, "experimentId", d.ExperimentID)
 	dst = appendOptional(dst, "customerId", d.CustomerID)
+	dst = appendOptional(dst, "channelId", d.ChannelID)
 	dst = jsontext.AppendNumber(dst, "samplePct", d.SamplePct)
 	if len(d.Features) > 0 {
 		dst = jsontext.AppendRow(append(dst, `,"features":`...), d.Features)
@@ -100,6 +103,7 @@ func AppendDecision(dst []byte, d *Decision) []byte {
 func appendCandidate(dst []byte, c *Candidate) []byte {
 	dst = jsontext.AppendNumber(append(dst, '{'), "score", c.Score)
 	dst = appendOptional(dst, "offerId", c.OfferID)
+	dst = appendOptional(dst, "categoryId", c.CategoryID)
 	if !math.IsNaN(c.Own) {
 		dst = jsontext.AppendNumber(dst, "modelScore", c.Own)
 	}
@@ -132,6 +136,7 @@ func AppendOutcome(dst []byte, node string, o *decision.Outcome) []byte {
 	dst = appendOptional(dst, "customerId", o.CustomerID)
 	dst = appendOptional(dst, "offerId", o.OfferID)
 	dst = appendOptional(dst, "modelId", o.ModelID)
+	dst = appendOptional(dst, "family", o.Family)
 	dst = appendOptional(dst, "channelId", o.ChannelID)
 	dst = appendOptional(dst, "importId", o.ImportID)
 	dst = jsontext.AppendText(dst, "outcome", o.Type)
@@ -158,13 +163,14 @@ type Record struct {
 	Node       string        `json:"node"`
 	ModelID    string        `json:"modelId"`
 	CustomerID string        `json:"customerId"`
+	Family     string        `json:"family"`
+	ChannelID  string        `json:"channelId"`
 
 	// Of a decision.
 	Route        string             `json:"route"`
 	ModelKey     string             `json:"modelKey"`
 	ModelType    decision.ModelType `json:"modelType"`
 	ModelVersion uint64             `json:"version"`
-	Family       string             `json:"family"`
 	Variant      string             `json:"variant"`
 	ExperimentID string             `json:"experimentId"`
 	SamplePct    float64            `json:"samplePct"`
@@ -177,7 +183,6 @@ type Record struct {
 	// Of an outcome.
 	InteractionID   string   `json:"interactionId"`
 	OfferID         string   `json:"offerId"`
-	ChannelID       string   `json:"channelId"`
 	ImportID        string   `json:"importId"`
 	Outcome         string   `json:"outcome"`
 	Classification  string   `json:"classification"`
@@ -187,6 +192,7 @@ type Record struct {
 // CandidateRecord is a candidate as it is read.
 type CandidateRecord struct {
 	OfferID    string         `json:"offerId"`
+	CategoryID string         `json:"categoryId"`
 	Score      float64        `json:"score"`
 	ModelScore *float64       `json:"modelScore"`
 	Propensity *float64       `json:"propensity"`

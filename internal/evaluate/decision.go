@@ -12,8 +12,10 @@ import (
 // Decision is one logged choice and its reward.
 type Decision struct {
 	ID         string
-	At         int64 // Unix milliseconds
+	At         int64  // Unix milliseconds
+	Family     string // in which the id is unique
 	CustomerID string
+	ChannelID  string
 	Row        decision.Row // what all candidates share
 	Candidates []Candidate  // in the order of the request, which breaks ties
 	Choice     int          // of the candidates
@@ -23,6 +25,7 @@ type Decision struct {
 // Candidate is what could have been chosen.
 type Candidate struct {
 	OfferID    string
+	CategoryID string
 	Row        decision.Row     // its own features, which win over the shared ones
 	History    decision.Summary // of the customer with the offer
 	Propensity float64          // with which the log chose it; NaN: not known
@@ -92,7 +95,7 @@ func (p *greedyPolicy) Choose(d *Decision, dst []float64) []float64 {
 		if inputs := p.spec.InteractionInputs; len(inputs) > 0 {
 			p.row = c.History.AppendFeatures(p.row, inputs, d.At).Sort()
 		}
-		p.row = p.spec.AppendOffer(p.row, c.OfferID, "", "")
+		p.row = p.spec.AppendOffer(p.row, c.OfferID, c.CategoryID, d.ChannelID)
 		p.res.Clear()
 		p.view.Score(&learn.Request{Row: p.row, CustomerID: d.CustomerID, OfferID: c.OfferID, Rand: p.rng}, &p.res)
 		if worth := p.res.Score * c.value(); worth > top {

@@ -22,6 +22,8 @@ const productRows = 20
 // field of that name would be hidden.
 const offerField = "@offer"
 
+var rewardSpec = learn.Spec{Type: decision.LogisticRegression}
+
 // rewardModels has a model of the reward for each fold, fitted without it.
 type rewardModels struct {
 	low, span float64 // rewards are low + span·probability
@@ -58,6 +60,9 @@ func worthProducts(decisions []Decision) bool {
 	for i := range decisions {
 		d := &decisions[i]
 		offers[d.Candidates[d.Choice].OfferID] = struct{}{}
+		if d.ChannelID != "" {
+			fields[learn.FieldChannelID] = struct{}{}
+		}
 		for j := range d.Row {
 			fields[d.Row[j].Name] = struct{}{}
 		}
@@ -83,8 +88,7 @@ func (m *rewardModels) fit(ctx context.Context, decisions []Decision, fold int) 
 	if m.span == 0 {
 		return nil
 	}
-	spec := learn.Spec{Type: decision.LogisticRegression}
-	trained, err := logistic.Train(ctx, spec, &foldSource{m, decisions, fold}, learn.TrainOptions{Seed: 1})
+	trained, err := logistic.Train(ctx, rewardSpec, &foldSource{m, decisions, fold}, learn.TrainOptions{Seed: 1})
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -94,7 +98,7 @@ func (m *rewardModels) fit(ctx context.Context, decisions []Decision, fold int) 
 	if err != nil {
 		return err
 	}
-	learner, err := logistic.Load(spec, string(trained.State))
+	learner, err := logistic.Load(rewardSpec, string(trained.State))
 	if err != nil {
 		return err
 	}
@@ -118,6 +122,7 @@ func (m *rewardModels) predict(d *Decision, candidate int) float64 {
 func (m *rewardModels) features(dst decision.Row, d *Decision, candidate int) decision.Row {
 	c := &d.Candidates[candidate]
 	dst = decision.AppendMerged(dst, d.Row, c.Row)
+	dst = rewardSpec.AppendOffer(dst, "", c.CategoryID, d.ChannelID)
 	if m.products {
 		for _, f := range dst[:len(dst):len(dst)] {
 			switch f.Kind {

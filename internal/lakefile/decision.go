@@ -26,6 +26,7 @@ type Decision struct {
 	Choice       *string     `parquet:"choice,optional,dict"`
 	Propensity   *float64    `parquet:"propensity,optional"`
 	Degraded     bool        `parquet:"degraded"`
+	ChannelID    string      `parquet:"channelId,optional,dict"`
 }
 
 // Candidate is an offer that could be chosen.
@@ -40,19 +41,20 @@ type Candidate struct {
 	PastPositives   int64    `parquet:"pastPositives"`
 	PastNegatives   int64    `parquet:"pastNegatives"`
 	PastContact     *int64   `parquet:"pastContact,optional,timestamp(millisecond)"`
+	CategoryID      string   `parquet:"categoryId,optional,dict"`
 }
 
 func decisionOf(r *decisionlog.Record) Decision {
 	d := Decision{
 		DecisionID: r.DecisionID, Timestamp: int64(r.At), Node: r.Node, Route: r.Route, ModelID: r.ModelID, ModelKey: r.ModelKey, ModelType: string(r.ModelType),
 		ModelVersion: int64(r.ModelVersion), Family: r.Family, Variant: r.Variant, ExperimentID: r.ExperimentID, CustomerID: r.CustomerID, SamplePct: r.SamplePct,
-		Features: features(r.Features), Choice: r.Choice, Propensity: r.Propensity, Degraded: r.Degraded, Candidates: make([]Candidate, len(r.Candidates)),
+		ChannelID: r.ChannelID, Features: features(r.Features), Choice: r.Choice, Propensity: r.Propensity, Degraded: r.Degraded, Candidates: make([]Candidate, len(r.Candidates)),
 	}
 	for i := range r.Candidates {
 		c := &r.Candidates[i]
 		past := c.History.Summary()
 		d.Candidates[i] = Candidate{
-			OfferID: c.OfferID, Score: c.Score, ModelScore: c.ModelScore, Propensity: c.Propensity, Value: c.Value, Features: features(c.Features),
+			OfferID: c.OfferID, CategoryID: c.CategoryID, Score: c.Score, ModelScore: c.ModelScore, Propensity: c.Propensity, Value: c.Value, Features: features(c.Features),
 			PastImpressions: int64(past.Impressions), PastPositives: int64(past.Positives), PastNegatives: int64(past.Negatives), PastContact: known(past.LastContactAt),
 		}
 	}

@@ -54,7 +54,7 @@ func (s *Service) log(route string, req *Request, a *Answer) {
 			d.Candidates = append(d.Candidates, decisionlog.Candidate{OfferID: arm.OfferID, Score: arm.Score, Own: math.NaN(), Propensity: arm.Propensity})
 		}
 	} else {
-		c := decisionlog.Candidate{OfferID: req.Offer.ID, Score: a.Result.Score, Own: math.NaN(), Propensity: math.NaN()}
+		c := decisionlog.Candidate{OfferID: req.Offer.ID, CategoryID: a.category(&req.Offer), Score: a.Result.Score, Own: math.NaN(), Propensity: math.NaN()}
 		if a.Result.Source != "" {
 			c.Own = a.Result.Own
 		}
@@ -79,7 +79,7 @@ func (s *Service) logRanking(req *Request, a *Answer) {
 		known = known && (r.HasPropensity || !explores)
 		d.Degraded = d.Degraded || r.Degraded
 		c, offer := &d.Candidates[r.Index], &req.Offers[r.Index]
-		*c = decisionlog.Candidate{OfferID: offer.ID, Score: r.Score, Own: math.NaN(), Propensity: r.Propensity, Value: offer.Value, Valued: req.Valued}
+		*c = decisionlog.Candidate{OfferID: offer.ID, CategoryID: a.category(offer), Score: r.Score, Own: math.NaN(), Propensity: r.Propensity, Value: offer.Value, Valued: req.Valued}
 		if r.Source != "" {
 			c.Own = r.Own
 		}
@@ -117,7 +117,7 @@ func (s *Service) beginRecord(route string, req *Request, a *Answer) *decisionlo
 	*d = decisionlog.Decision{
 		ID: a.DecisionID, Node: s.config.Decisions.Node(), Route: route, At: req.At, ModelID: m.ID, ModelKey: m.Key, ModelType: m.ModelType,
 		Version: m.Version, Family: m.Family, Variant: a.Variant, ExperimentID: a.ExperimentID, CustomerID: req.CustomerID,
-		SamplePct: a.target.Log.Percent, Candidates: d.Candidates[:0],
+		ChannelID: req.ChannelID, SamplePct: a.target.Log.Percent, Candidates: d.Candidates[:0],
 	}
 	if a.target.Log.Features {
 		d.Features = req.Row

@@ -54,13 +54,17 @@ func (a *Answer) inputs(req *Request, customer decision.Row, offer *Offer, histo
 		a.row = history.AppendFeatures(a.row, spec.InteractionInputs, int64(req.At)).Sort()
 	}
 	if spec.TakesOffer() {
-		category := offer.CategoryID
-		if category == "" {
-			category = a.target.Evidence.Category(offer.ID)
-		}
-		a.row = spec.AppendOffer(a.row, offer.ID, category, req.ChannelID)
+		a.row = spec.AppendOffer(a.row, offer.ID, a.category(offer), req.ChannelID)
 	}
 	return a.row
+}
+
+// category returns the category that the request gives an offer, or else its outcomes had last.
+func (a *Answer) category(offer *Offer) string {
+	if offer.CategoryID != "" {
+		return offer.CategoryID
+	}
+	return a.target.Evidence.Category(offer.ID)
 }
 
 // drawOffer scores one offer by a model that explores. The expected rate is what is

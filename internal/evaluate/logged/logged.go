@@ -3,14 +3,15 @@
 //
 // # What counts
 //
-// A decision counts once, by its id, if it has a choice: scores of single offers
-// and of models that choose nothing have none. An outcome counts once, by its
+// A decision counts once, by its id and family, if it has a choice: scores of single
+// offers and of models that choose nothing have none. An outcome counts once, by its
 // interactionId, for the decision it names, in the window after it.
 //
 // The reward is that of the choice: outcomes that name the chosen offer, or none,
 // count; those of other candidates do not. Where outcomes name other candidates
-// and none the choice, the client chose otherwise, with a probability that nobody
-// knows: such a decision is left out, and counted as overridden.
+// and none the choice, the client may have shown them next to it, and the choice
+// failed. The decision is left out as overridden only if the client reports what it
+// shows: one of these outcomes is an impression, or Options.Answered says so.
 //
 // Of several outcomes the one with the greatest reward counts. Without a table of
 // rewards a positive outcome is 1 and any other 0. A decision without an outcome
@@ -111,6 +112,7 @@ type Log struct {
 	Unmatched  int              `json:"unmatched"` // outcomes of decisions that are not there
 	Rewarded   int              `json:"rewarded"`  // decisions with a reward other than 0
 	Unanswered int              `json:"unanswered"`
+	OtherOffer int              `json:"otherOffer"` // of the unanswered: another candidate has an outcome
 	NoChoice   int              `json:"noChoice"`   // left out: nothing was chosen
 	Overridden int              `json:"overridden"` // left out: the client chose otherwise
 	Immature   int              `json:"immature"`   // left out: too young
@@ -131,18 +133,28 @@ type Model struct {
 
 // outcome is what is stored of an outcome.
 type outcome struct {
+	origin
+	model           string
 	id, offer, kind string
 	at              decision.Time
 	positive        bool
 	value           float64
 }
 
+// origin tells apart the decisions that share a client's id.
+type origin struct{ family, customer string }
+
+// key names a decision.
+type key struct{ id, family string }
+
 // loader gathers records.
 type loader struct {
 	options   Options
 	log       Log
 	decisions []evaluate.Decision
-	seen      map[string]struct{}
+	seen      map[key]struct{}
+	origins   map[string][]origin // by id; under clients' ids also of decisions that are not wanted
+	families  map[string]string   // by the model's id
 	outcomes  map[string][]outcome
 	models    map[Model]int
 	newest    decision.Time
@@ -152,7 +164,10 @@ type loader struct {
 // their time.
 func Load(ctx context.Context, paths []string, o Options) ([]evaluate.Decision, *Log, error) {
 	o.Max = cmp.Or(o.Max, DefaultMax)
-	l := &loader{options: o, seen: map[string]struct{}{}, outcomes: map[string][]outcome{}, models: map[Model]int{}}
+	l := &loader{
+		options: o, seen: map[key]struct{}{}, origins: map[string][]origin{}, families: map[string]string{},
+		outcomes: map[string][]outcome{}, models: map[Model]int{},
+	}
 	var err error
 	if l.log.Read, err = decisionlog.ReadAll(ctx, paths, l.add); err != nil {
 		return nil, nil, err
@@ -164,8 +179,9 @@ func Load(ctx context.Context, paths []string, o Options) ([]evaluate.Decision, 
 // add takes one record.
 func (l *loader) add(r *decisionlog.Record) error {
 	l.newest = max(l.newest, r.At)
+	from := origin{r.Family, r.CustomerID}
 	if r.Type == decisionlog.TypeOutcome {
-		o := outcome{id: r.InteractionID, offer: r.OfferID, kind: r.Outcome, at: r.At, positive: r.Classification == decision.Positive.String()}
+		o := outcome{origin: from, model: r.ModelID, id: r.InteractionID, offer: r.OfferID, kind: r.Outcome, at: r.At, positive: r.Classification == decision.Positive.String()}
 		if r.ConversionValue != nil {
 			o.value = *r.ConversionValue
 		}
@@ -175,7 +191,15 @@ func (l *loader) add(r *decisionlog.Record) error {
 		}
 		return nil
 	}
-	if l.wanted(r) {
+	l.families[r.ModelID] = r.Family
+	wanted := l.wanted(r)
+	if _, unique := decision.ParseDecisionID(r.DecisionID); unique && !wanted {
+		return nil
+	}
+	if all := l.origins[r.DecisionID]; !slices.ContainsFunc(all, func(have origin) bool { return have.family == r.Family }) {
+		l.origins[r.DecisionID] = append(all, from)
+	}
+	if wanted {
 		l.decide(r)
 	}
 	return nil
@@ -195,11 +219,11 @@ func (l *loader) wanted(r *decisionlog.Record) bool {
 }
 
 func (l *loader) decide(r *decisionlog.Record) {
-	if _, again := l.seen[r.DecisionID]; again {
+	if _, again := l.seen[key{r.DecisionID, r.Family}]; again {
 		l.log.Repeated++
 		return
 	}
-	l.seen[r.DecisionID] = struct{}{}
+	l.seen[key{r.DecisionID, r.Family}] = struct{}{}
 	choice := r.Chosen()
 	switch {
 	case choice < 0:
@@ -209,7 +233,7 @@ func (l *loader) decide(r *decisionlog.Record) {
 		l.log.Excess++
 		return
 	}
-	d := evaluate.Decision{ID: r.DecisionID, At: int64(r.At), CustomerID: r.CustomerID, Row: decision.Row(r.Features), Choice: choice}
+	d := evaluate.Decision{ID: r.DecisionID, At: int64(r.At), Family: r.Family, CustomerID: r.CustomerID, ChannelID: r.ChannelID, Row: decision.Row(r.Features), Choice: choice}
 	bare := len(r.Features) == 0
 	for i := range r.Candidates {
 		c := &r.Candidates[i]
@@ -218,7 +242,7 @@ func (l *loader) decide(r *decisionlog.Record) {
 			propensity = *c.Propensity
 		}
 		bare = bare && len(c.Features) == 0
-		d.Candidates = append(d.Candidates, evaluate.Candidate{OfferID: c.OfferID, Row: decision.Row(c.Features), History: c.History.Summary(), Propensity: propensity, Value: c.Value})
+		d.Candidates = append(d.Candidates, evaluate.Candidate{OfferID: c.OfferID, CategoryID: c.CategoryID, Row: decision.Row(c.Features), History: c.History.Summary(), Propensity: propensity, Value: c.Value})
 	}
 	if r.Propensity != nil {
 		d.Candidates[choice].Propensity = *r.Propensity
@@ -233,9 +257,32 @@ func (l *loader) decide(r *decisionlog.Record) {
 	l.decisions = append(l.decisions, d)
 }
 
+// familyOf returns the family of an outcome's decision; empty if that is not known.
+func (l *loader) familyOf(id string, o *outcome) string {
+	all := l.origins[id]
+	if _, unique := decision.ParseDecisionID(id); !unique && (o.family != "" || o.model != "") {
+		return cmp.Or(o.family, l.families[o.model]) // older files have the model only
+	}
+	if len(all) > 1 {
+		all = slices.DeleteFunc(slices.Clone(all), func(d origin) bool { return d.customer != o.customer })
+	}
+	if len(all) != 1 {
+		return ""
+	}
+	return all[0].family
+}
+
 // join gives the decisions their rewards and leaves out those that have none to be
 // judged by.
 func (l *loader) join() {
+	for id, all := range l.outcomes {
+		for i := range all {
+			all[i].family = l.familyOf(id, &all[i])
+			if _, ok := l.seen[key{id, all[i].family}]; !ok {
+				l.log.Unmatched++
+			}
+		}
+	}
 	kept := l.decisions[:0]
 	for i := range l.decisions {
 		d := &l.decisions[i]
@@ -244,11 +291,6 @@ func (l *loader) join() {
 		}
 	}
 	l.decisions = kept
-	for id, all := range l.outcomes {
-		if _, ok := l.seen[id]; !ok {
-			l.log.Unmatched += len(all)
-		}
-	}
 	slices.SortStableFunc(l.decisions, func(a, b evaluate.Decision) int {
 		return cmp.Or(cmp.Compare(a.At, b.At), strings.Compare(a.ID, b.ID))
 	})
@@ -274,10 +316,10 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 		return false
 	}
 	chosen, counted, other := d.Candidates[d.Choice].OfferID, 0, 0
-	best := math.Inf(-1)
+	best, reportsShown := math.Inf(-1), o.Answered
 	for i := range l.outcomes[d.ID] {
 		x := &l.outcomes[d.ID][i]
-		if o.Window > 0 && x.at > decision.Time(d.At)+decision.Time(o.Window.Milliseconds()) {
+		if x.family != d.Family || o.Window > 0 && x.at > decision.Time(d.At)+decision.Time(o.Window.Milliseconds()) {
 			continue
 		}
 		switch {
@@ -286,14 +328,18 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 			best = max(best, o.Rewards.of(x))
 		case slices.ContainsFunc(d.Candidates, func(c evaluate.Candidate) bool { return c.OfferID == x.offer }):
 			other++
+			reportsShown = reportsShown || x.kind == "impression"
 		}
 	}
 	switch {
-	case counted == 0 && other > 0:
+	case counted == 0 && other > 0 && reportsShown:
 		l.log.Overridden++
 		return false
 	case counted == 0:
 		l.log.Unanswered++
+		if other > 0 {
+			l.log.OtherOffer++
+		}
 		if o.Answered {
 			return false
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/evaluate"
+	"github.com/praetor-engine/praetor/internal/learn"
 )
 
 const at = decision.Time(1_760_000_000_000)
@@ -76,7 +77,7 @@ func TestOutcomesAreJoined(t *testing.T) {
 		choose("dismissed", 2), respond(3, "dismissed", "", "dismiss", decision.Negative, 3),
 		choose("silent", 3),
 		choose("slate", 4), respond(4, "slate", "a", "impression", decision.Neutral, 5), respond(5, "slate", "b", "click", decision.Positive, 5),
-		choose("overridden", 5), respond(6, "overridden", "c", "click", decision.Positive, 6),
+		choose("overridden", 5), respond(6, "overridden", "c", "impression", decision.Neutral, 6),
 		choose("unnamed", 6), respond(7, "unnamed", "elsewhere", "click", decision.Positive, 7),
 		choose("late", 7), respond(8, "late", "a", "convert", decision.Positive, 7+90),
 		choose("score", 8, func(d *decisionlog.Decision) { d.Choice = -1 }),
@@ -154,5 +155,53 @@ func TestWhatIsMissingIsTold(t *testing.T) {
 		if _, err := ParseRewards(map[string]string{"click": text}); err == nil || !strings.Contains(err.Error(), "click") || !strings.Contains(err.Error(), want) {
 			t.Errorf("a reward of %q: %v", text, err)
 		}
+	}
+}
+
+func TestFamiliesThatShareAnIDStayApart(t *testing.T) {
+	web := choose("id", 1, func(d *decisionlog.Decision) { d.ModelID, d.Family, d.CustomerID = "model_2", "web", "w" })
+	for name, o := range map[string]decision.Outcome{
+		"by family":                 {Family: "web", CustomerID: "c"},
+		"by model, as in old files": {ModelID: "model_2", CustomerID: "c"},
+		"by customer":               {CustomerID: "w"},
+	} {
+		o.DecisionID, o.Type, o.Class, o.At = "id", "click", decision.Positive, int64(at)
+		click := decisionlog.AppendOutcome(nil, "n1", &o)
+		path := write(t, click, choose("id", 1), web)
+		for family, want := range map[string][2]int{"": {2, 1}, "f": {1, 0}, "web": {1, 1}} {
+			if _, log := load(t, path, Options{Family: family}); [2]int{log.Decisions, log.Rewarded} != want {
+				t.Errorf("%s, family %q: %+v, want decisions and rewards %v", name, family, log, want)
+			}
+		}
+		if _, log := load(t, write(t, click, choose("id", 1)), Options{}); name != "by customer" && (log.Rewarded != 0 || log.Unmatched != 1) {
+			t.Errorf("%s, of a family that is not logged: %+v", name, log)
+		}
+	}
+}
+
+func TestFirstOfferOfAPageFailsWhenAnotherIsAccepted(t *testing.T) {
+	path := write(t, choose("1", 1), respond(1, "1", "a", "accept", decision.Positive, 2), choose("2", 1), respond(2, "2", "b", "accept", decision.Positive, 2))
+	if _, log := load(t, path, Options{}); log.Decisions != 2 || log.Rewarded != 1 || log.OtherOffer != 1 {
+		t.Errorf("got %+v, want one success of two", log)
+	}
+	if _, log := load(t, path, Options{Answered: true}); log.Decisions != 1 || log.Overridden != 1 {
+		t.Errorf("answered: got %+v, want one overridden", log)
+	}
+}
+
+// fieldCount scores a row by the number of its fields, on the web only.
+type fieldCount struct{}
+
+func (fieldCount) Score(req *learn.Request, res *learn.Result) {
+	if slices.Contains(req.Row, decision.Field{Name: learn.FieldChannelID, Kind: decision.Text, Text: "web"}) {
+		res.Score = float64(len(req.Row))
+	}
+}
+
+func TestPolicySeesChannelAndCategory(t *testing.T) {
+	all, _ := load(t, write(t, choose("id", 1, func(d *decisionlog.Decision) { d.ChannelID, d.Candidates[1].CategoryID = "web", "cards" })), Options{})
+	d := all["id"]
+	if got := evaluate.PolicyOf(fieldCount{}, &learn.Spec{Type: decision.Bayesian}).Choose(&d, nil); got[1] != 1 {
+		t.Errorf("got %v, want the offer with a category", got)
 	}
 }

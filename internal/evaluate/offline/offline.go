@@ -82,6 +82,9 @@ func warnings(m *registry.Offline, l *logged.Log) (all []string) {
 	if l.Bare > 0 && !m.Model.ModelType.Bandit() {
 		warn("%d of %d decisions were logged without features: %s scores them as if they had none", l.Bare, l.Decisions, m.Model.Key)
 	}
+	if l.OtherOffer > 0 {
+		warn("%d decisions have outcomes of other offers only and count 0, as on a page with several offers; if the client showed those instead of the first, see --answered", l.OtherOffer)
+	}
 	if l.Degraded > 0 {
 		warn("%d decisions were made by a fallback, as the model's endpoint did not answer", l.Degraded)
 	}

@@ -1,0 +1,43 @@
+package decisionlog
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/parquet-go/parquet-go"
+)
+
+func TestParquetWithAndWithoutCategories(t *testing.T) {
+	type candidate struct {
+		OfferID  string  `parquet:"offerId,dict"`
+		Features string  `parquet:"features,optional"`
+		Score    float64 `parquet:"score"`
+	}
+	type older struct {
+		Type       string      `parquet:"type"`
+		DecisionID string      `parquet:"decisionId"`
+		Candidates []candidate `parquet:"candidates,list"`
+	}
+	dir := t.TempDir()
+	paths := []string{filepath.Join(dir, "1.parquet"), filepath.Join(dir, "2.parquet")}
+	old := older{TypeDecision, "1", []candidate{{"a", "", 1}, {"b", `{"x":1}`, 2}, {"c", "", 3}}}
+	if err := parquet.WriteFile(paths[0], []older{old, {TypeOutcome, "1", nil}, old}); err != nil {
+		t.Fatal(err)
+	}
+	row := rowOf(&Record{Type: TypeDecision, DecisionID: "2", ChannelID: "web:", Candidates: []CandidateRecord{{OfferID: "a", CategoryID: "/cards"}}})
+	if err := parquet.WriteFile(paths[1], []parquetRow{row}); err != nil {
+		t.Fatal(err)
+	}
+	got := ""
+	_, err := ReadAll(t.Context(), paths, func(r *Record) error {
+		got += r.ChannelID
+		for _, c := range r.Candidates {
+			got += c.OfferID + c.CategoryID
+		}
+		got += ";"
+		return nil
+	})
+	if want := "abc;;abc;web:a/cards;"; got != want || err != nil {
+		t.Errorf("got %q, %v, want %q", got, err, want)
+	}
+}

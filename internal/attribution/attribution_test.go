@@ -249,8 +249,8 @@ func TestIncrementalEqualsBatch(t *testing.T) {
 		if got := tracker.Table(now); string(got.Append(nil)) != string(want.Append(nil)) || !slices.Equal(got.Observed(), want.Observed()) {
 			rt.Fatalf("tracker %+v %+v, batch %+v %+v", got.Observed(), got.visitors, want.Observed(), want.visitors)
 		}
-		if got := tracker.Table(now); got.Lift() != want.Lift() || !slices.Equal(got.Weighted(), want.Weighted()) {
-			rt.Fatalf("tracker %+v %+v, batch %+v %+v", got.Lift(), got.Weighted(), want.Lift(), want.Weighted())
+		if got := tracker.Table(now); got.Lift(0) != want.Lift(0) || !slices.Equal(got.Weighted(), want.Weighted()) {
+			rt.Fatalf("tracker %+v %+v, batch %+v %+v", got.Lift(0), got.Weighted(), want.Lift(0), want.Weighted())
 		}
 		observed, young := naive(rules, now, events)
 		if len(observed) != len(want.cells) || young != want.Immature() {

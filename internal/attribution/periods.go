@@ -1,6 +1,7 @@
 package attribution
 
 import (
+	"math"
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/factorial"
@@ -114,14 +115,32 @@ func (t *Tracker) SetPeriods(periods Periods, now int64) {
 	}
 }
 
-// Lift compares the treated with the held out, within each period.
-func (t *Table) Lift() factorial.Lift {
-	if len(t.strata.periods) == 0 {
-		return factorial.MeasureLift(t.Visitors(false), t.Visitors(true), t.rules.Numeric)
+// Lift compares the treated with the held out, within each period; percent is held out where there
+// are no periods. The visitors of a period that lacks its holdout are counted, but not compared.
+func (t *Table) Lift(percent float64) factorial.Lift {
+	s := t.strata
+	if len(s.periods) == 0 {
+		s = strata{Periods{{0, percent}}, [][2]counts{t.visitors}}
 	}
-	all := make([]factorial.Stratum, len(t.strata.visitors))
-	for i, v := range t.strata.visitors {
-		all[i] = factorial.Stratum{Treated: t.arm(v[0]), Holdout: t.arm(v[1])}
+	var all []factorial.Stratum
+	for i, v := range s.visitors {
+		treated, holdout := t.arm(v[0]), t.arm(v[1])
+		if !t.OwnHoldout && lacksHoldout(float64(treated.Users), float64(holdout.Users), s.periods[i].Percent/100) {
+			all = append(all, factorial.Stratum{Treated: treated}, factorial.Stratum{Holdout: holdout})
+		} else {
+			all = append(all, factorial.Stratum{Treated: treated, Holdout: holdout})
+		}
 	}
 	return factorial.StratifiedLift(all, t.rules.Numeric)
+}
+
+// lacksHoldout reports whether too few visitors are held out for a share, by a one-sided G-test.
+// Then another service chose who saw the baseline, and they are no random sample.
+func lacksHoldout(treated, held, share float64) bool {
+	const z = 4 // by chance in 3 of 100 000 looks
+	n := treated + held
+	if held == 0 || held >= n*share {
+		return false
+	}
+	return 2*(held*math.Log(held/(n*share))+treated*math.Log(treated/(n*(1-share)))) > z*z
 }

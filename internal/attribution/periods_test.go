@@ -42,7 +42,7 @@ func TestLiftWhereTheHoldoutChanges(t *testing.T) {
 				}
 				w.count(table, exposures, rewards)
 			}
-			l := table.Lift()
+			l := table.Lift(0)
 			mean += l.Percent / runs
 			pooled += factorial.MeasureLift(table.Visitors(false), table.Visitors(true), false).Percent / runs
 			if l.Tested && l.Lower <= c.lift && c.lift <= l.Upper {
@@ -83,8 +83,8 @@ func TestForgottenVisitorsStayInTheirPeriodsAndDays(t *testing.T) {
 		t.Fatalf("another tracker was read: %v", err)
 	}
 	got, want := read.Table(9*aDay), all.Table(9*aDay)
-	if got.Lift() != want.Lift() || got.Weighted()[0] != want.Weighted()[0] {
-		t.Errorf("got %+v %+v, want %+v %+v", got.Lift(), got.Weighted(), want.Lift(), want.Weighted())
+	if got.Lift(0) != want.Lift(0) || got.Weighted()[0] != want.Weighted()[0] {
+		t.Errorf("got %+v %+v, want %+v %+v", got.Lift(0), got.Weighted(), want.Lift(0), want.Weighted())
 	}
 }
 
@@ -95,5 +95,42 @@ func TestOldPeriodsGo(t *testing.T) {
 	}
 	if len(p) != MaxPeriods || p.Percent(7, -1) != -1 || p.Percent(1000, -1) != MaxPeriods+5 {
 		t.Errorf("periods %v, want the last %d", p, MaxPeriods)
+	}
+}
+
+// Equal variants. An old service showed the baseline mostly to those who convert less.
+func TestNoLiftWhereTheHoldoutWasNotFollowed(t *testing.T) {
+	const runs = 200
+	rng := rand.New(rand.NewPCG(7, 3))
+	for _, c := range []struct {
+		name          string
+		periods       Periods
+		followed, own bool
+		want          int
+	}{
+		{"followed", nil, true, false, runs},
+		{"not followed", nil, false, false, 0},
+		{"not followed in a period", Periods{{0, 10}, {500, 1}}, false, false, 0},
+		{"the source names its holdout", nil, false, true, runs},
+	} {
+		known := 0
+		for range runs {
+			table, w := batch(t, Rules{Window: 10}, 1000, nil, c.periods...), workspace{}
+			table.OwnHoldout = c.own
+			for i := range 4000 {
+				baseline := c.followed || rng.Float64() < [2]float64{0.9, 0.1}[i%2]
+				var rewards []Reward
+				if rng.Float64() < [2]float64{0.05, 0.2}[i%2] {
+					rewards = []Reward{{}}
+				}
+				w.count(table, []Exposure{{Holdout: baseline && rng.Float64() < 0.1}}, rewards)
+			}
+			if table.Lift(10).Known {
+				known++
+			}
+		}
+		if known != c.want {
+			t.Errorf("%s: a lift in %d runs, want %d", c.name, known, c.want)
+		}
 	}
 }

@@ -50,6 +50,9 @@ func (c *counts) negated() counts { return counts{-c.n, c.sum.negated(), c.squar
 // Table is what was counted: exposures by variant, context cell and holdout, the
 // visitors of both sides, and after what delay rewards came.
 type Table struct {
+	// OwnHoldout is true if the source itself said who was held out, at any share. It is not stored.
+	OwnHoldout bool
+
 	rules    Rules
 	cells    map[place]*counts
 	visitors [2]counts // treated, held out

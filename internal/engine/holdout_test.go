@@ -65,3 +65,27 @@ func TestLiftAfterAChangeOfTheHoldout(t *testing.T) {
 		t.Errorf("lift from files %+v, want %+v", got, want)
 	}
 }
+
+// Files show the baseline to a fifth of the visitors, where half should be held out.
+func TestLiftFromFilesNeedsAHoldout(t *testing.T) {
+	for column, want := range map[string]bool{"is_holdout": true, "other": false} {
+		root := t.TempDir()
+		n := fresh(t, func(c *Config) { c.Warehouse.Dir = root })
+		o := n.optimization(page(optimization.MAB, 50))
+		rows := []byte("anonymous_id,timestamp,headline,badge," + column + "\n")
+		for i := range 500 {
+			rows = fmt.Appendf(rows, "v%d,%s,short,%t,%t\n", i, o.UpdatedAt-1000, i%5 != 0, i%5 == 0)
+		}
+		if err := os.Mkdir(filepath.Join(root, "t1"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(root, "t1", "e.csv"), rows, 0o644); err != nil {
+			t.Fatal(err)
+		}
+		n.connect(warehouses.ProviderFiles, `{"exposures":{"path":"e.csv"},"rewards":{"path":"e.csv"}}`)
+		n.trainedModel(o.Model.ID)
+		if got := must(n.Optimizations.Results(n.ctx, "t1", o.ID)).Lift; got.Known != want || got.HoldoutUsers+got.TreatedUsers != 500 {
+			t.Errorf("with the column %s: lift %+v, want known: %v", column, got, want)
+		}
+	}
+}

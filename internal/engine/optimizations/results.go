@@ -83,6 +83,8 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 		r.Lift = factorial.MeasureLift(p.View.Arms.Treated, p.View.Arms.Holdout, rt.Plan.Rules.Numeric)
 		if summary.Stratified != nil {
 			r.Lift = *summary.Stratified
+		} else if summary.Lift == nil { // the training found nothing to compare
+			r.Lift = factorial.Lift{HoldoutUsers: r.Lift.HoldoutUsers, TreatedUsers: r.Lift.TreatedUsers}
 		}
 	} else {
 		seen, err := rt.Actor.Observations(ctx)
@@ -94,7 +96,7 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 			r.Counts[o.Variant].Trials += o.Trials()
 			r.Counts[o.Variant].Rewards += o.Sum
 		}
-		r.Lift, r.Immature, r.Days = seen.Table.Lift(), seen.Table.Immature(), seen.Table.Days()
+		r.Lift, r.Immature, r.Days = seen.Table.Lift(d.HoldoutPercentage), seen.Table.Immature(), seen.Table.Days()
 	}
 	return r, nil
 }

@@ -108,7 +108,7 @@ func (t *training) learn(ctx context.Context, begun *machine.BegunTraining) (*co
 	if err != nil {
 		return nil, err
 	}
-	arms, lift := optimization.ArmsOf(table), table.Lift()
+	arms, lift := optimization.ArmsOf(table), table.Lift(t.rt.Record().HoldoutPercentage)
 	summary := optimization.Summary{
 		VariantsCount: len(plan.Space.Allowed()), Exposures: trained.Exposures(), Seen: seen,
 		Historic: trained.HistoricReward(), Expected: trained.ExpectedReward(), Bias: t.bias, Confidence: optimization.Confidence(&lift), Source: source,

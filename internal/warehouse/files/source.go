@@ -114,8 +114,11 @@ func (s *Source) Close() error { return nil }
 
 // Observations reads both files, sorts them and counts.
 func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (*attribution.Table, error) {
+	var ownHoldout bool
 	exposures, err := read(ctx, s, &s.config.Exposures, warehouse.KindExposures, exposureCodec, func(m *warehouse.Mapping, what string, columns []string) (warehouse.Rows[attribution.Exposure], error) {
-		return warehouse.NewExposures(r, m, what, columns)
+		rows, err := warehouse.NewExposures(r, m, what, columns)
+		ownHoldout = warehouse.NamesHoldout(rows)
+		return rows, err
 	})
 	if err != nil {
 		return nil, err
@@ -128,9 +131,14 @@ func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (*attri
 		return nil, err
 	}
 	defer rewards.close()
-	return attribution.Batch(r.Rules, r.Periods, r.Now,
+	table, err := attribution.Batch(r.Rules, r.Periods, r.Now,
 		warehouse.Bounded[attribution.Exposure](exposures, s.options.Limits, what(&s.config.Exposures)),
 		warehouse.Bounded[attribution.Reward](rewards, s.options.Limits, what(&s.config.Rewards)))
+	if err != nil {
+		return nil, err
+	}
+	table.OwnHoldout = ownHoldout
+	return table, nil
 }
 
 // Test opens both files and looks for the columns that every request needs.

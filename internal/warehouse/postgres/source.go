@@ -55,9 +55,12 @@ func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (table 
 	case rewards == nil:
 		return nil, warehouse.Fault(warehouse.ReasonSetup, nil, "there is no metric of the kind %s with the name of the reward, %.80q", warehouse.KindReward, r.Reward)
 	}
+	var ownHoldout bool
 	err = s.transaction(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		e, err := declare(ctx, s, tx, "exposures", exposures, r, func(columns []string) (warehouse.Rows[attribution.Exposure], error) {
-			return warehouse.NewExposures(r, &exposures.Mapping, title(exposures), columns)
+			rows, err := warehouse.NewExposures(r, &exposures.Mapping, title(exposures), columns)
+			ownHoldout = warehouse.NamesHoldout(rows)
+			return rows, err
 		})
 		if err != nil {
 			return err
@@ -76,6 +79,7 @@ func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (table 
 	if err != nil {
 		return nil, err
 	}
+	table.OwnHoldout = ownHoldout
 	return table, nil
 }
 

@@ -3410,6 +3410,7 @@ paths:
       description: |
         Exposures and conversions up to the latest event. An exposure younger than the conversion window (`immature_exposures`) counts in the rates by the share of rewards that come within its age.
         `measured_lift` compares the treated visitors with the held-out ones, within each period of one `holdout_percentage`; its interval and p need 100 visitors on each side.
+        A period with far too few held out for its percentage is not compared. The lift is null if no period is left, or if the holdout's mean is 0 or less.
       parameters:
         - {$ref: "#/components/parameters/OptimizationID"}
         - {name: by, in: query, description: day adds the figures of each day, schema: {type: string, enum: [day]}}
@@ -5946,7 +5947,7 @@ components:
         offerId: {type: [string, "null"], maxLength: 255, description: "the offer to score; an input of the models that rank offers"}
         offerAttributes: {$ref: "#/components/schemas/Attributes"}
         categoryId: {type: [string, "null"], maxLength: 255, description: "of the offer; by default the category of its last outcome"}
-        channelId: {type: [string, "null"], maxLength: 255}
+        channelId: {type: [string, "null"], maxLength: 255, description: "not an input of a contextual_bandit: send it as an attribute or in the context too"}
         customerId: {type: [string, "null"], maxLength: 255}
         decisionId: {type: [string, "null"], maxLength: 255, description: "the client's own name of the decision, for its outcomes to name; in the answer again"}
     RuleExplanation:
@@ -6009,7 +6010,7 @@ components:
         customerAttributes: {$ref: "#/components/schemas/Attributes"}
         context: {$ref: "#/components/schemas/Attributes"}
         customerId: {type: [string, "null"], maxLength: 255}
-        channelId: {type: [string, "null"], maxLength: 255}
+        channelId: {type: [string, "null"], maxLength: 255, description: "not an input of a contextual_bandit: send it as an attribute or in the context too"}
         decisionId: {type: [string, "null"], maxLength: 255, description: "the client's own name of the decision, for its outcomes to name; in the answer again"}
         offers:
           type: array

@@ -80,6 +80,11 @@ type ExperimentResults struct {
 	Answers SRM           `json:"answers"`
 	Shadow  ShadowResults `json:"shadow"`
 	Days    []TrialDay    `json:"days,omitempty"` // newest first, with ByDay
+	// CountedSince is the last change of the split. Variants has only what was decided since then.
+	CountedSince Time `json:"countedSince,omitzero"`
+	// MixedSplits says that an older build changed the split and went on counting. There is no
+	// verdict until the next change.
+	MixedSplits bool `json:"mixedSplits,omitempty"`
 }
 
 // VariantResult has the results of one variant. The champion

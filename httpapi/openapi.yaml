@@ -6949,6 +6949,8 @@ components:
           items: {$ref: "#/components/schemas/VariantResult"}
         srm: {$ref: "#/components/schemas/SampleRatio"}
         answers: {$ref: "#/components/schemas/SampleRatio"}
+        countedSince: {type: string, format: date-time, description: "the last change of the split: `variants` has only what was decided since then, and for 30 days only a part of the earlier customers; absent: since the start"}
+        mixedSplits: {type: boolean, description: "an older build changed the split and went on counting; there is no verdict until the next change"}
         shadow: {$ref: "#/components/schemas/ShadowScores"}
         days:
           type: array

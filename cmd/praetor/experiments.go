@@ -143,6 +143,8 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 		switch {
 		case v.Variant == "__champion__":
 			verdict = "the base"
+		case r.MixedSplits:
+			verdict = "none"
 		case v.InsufficientData:
 			verdict = "too few samples"
 		case v.Anytime.Conclusive && v.Uplift > 0:
@@ -174,6 +176,12 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 		split = "NOT as it should be: trust no result before the reason is known"
 	}
 	fmt.Fprintf(w, "\nsplit        %s (χ² %.2f, p %.4f)\n", split, r.SRM.ChiSquare, r.SRM.PValue)
+	if r.CountedSince != 0 {
+		fmt.Fprintf(w, "counted      since %s, when the split was changed; --by-day has all outcomes\n", moment(r.CountedSince))
+	}
+	if r.MixedSplits {
+		fmt.Fprintln(w, "counted      over several splits, so the rates cannot be compared: change the split to count again")
+	}
 	if r.Answers.Warning {
 		fmt.Fprintf(w, "answers      NOT divided as planned: are those of one variant lost? (χ² %.2f, p %.4f)\n", r.Answers.ChiSquare, r.Answers.PValue)
 	}

@@ -78,6 +78,7 @@ type experimentRecord struct {
 	// Customers are those whom a node reported as served.
 	customers *experiment.Customers
 	plan      *experiment.Plan
+	recount   *recount // nil before the first change of the split
 }
 
 // formerSplit is a split that another one has replaced.
@@ -247,6 +248,12 @@ func (c *Catalogue) UpdateExperiment(tenantID, id string, fields json.RawMessage
 		t.replan(x)
 	default:
 		t.resplit(x, old, at)
+		if c.settings.Level >= levelRecount {
+			for i := range x.tallies {
+				x.tallies[i].Tally = &experiment.Tally{}
+			}
+			x.recountFrom(at, x.customers.Clone())
+		}
 	}
 	c.dropInactive(t, at)
 	return &shown, nil
@@ -419,6 +426,9 @@ func (c *Catalogue) AssignCustomers(tenantID, id string, revision uint64, hashes
 	for _, h := range hashes {
 		if x.customers.Add(h) {
 			fresh = append(fresh, h)
+			if x.recount != nil && revision < x.revision {
+				x.recount.before.Add(h)
+			}
 		}
 	}
 	i := slices.IndexFunc(x.earlier, func(f formerSplit) bool { return f.Revision == revision })
@@ -456,7 +466,7 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 		decided = decision.Time(o.At)
 	}
 	for _, x := range t.active {
-		if i, hash := x.placeOf(o); i >= 0 && decided/1000 >= x.from/1000 { // ids of decisions have their second
+		if i, hash := x.placeOf(o); i >= 0 && decided/1000 >= x.from/1000 && x.recount.counts(hash, decided, known, window) { // ids of decisions have their second
 			x.tallies[i].Add(hash, o.Class == decision.Positive, int64(decided), int64(window), int64(now))
 		}
 	}
@@ -517,20 +527,21 @@ func (c *Catalogue) Results(tenantID, id string, at decision.Time) (*Experiment,
 }
 
 func (x *experimentRecord) results(at decision.Time) experiment.Results {
-	var earlier []*experiment.Plan
-	for i := range x.earlier {
-		if x.earlier[i].EndedAt+sticky > at {
-			earlier = append(earlier, x.earlier[i].plan())
-		}
+	plan := x.planAt(at)
+	plan.Mixed = x.revision > 1 && x.recount == nil
+	tallies := make([]*experiment.Tally, len(x.tallies))
+	for i, t := range x.tallies {
+		tallies[i] = t.Tally
 	}
-	plan := x.plan.After(earlier...)
-	plan.Changed = x.revision > 1
-	counts := make([]experiment.Count, len(plan.Variants))
+	counts := experiment.Counts(int64(at), tallies...)
 	for i, n := range plan.Assigned(x.customers) {
-		counts[i] = x.tallies[i].Count(int64(at))
 		counts[i].Assigned = n
 	}
-	return plan.Evaluate(counts)
+	r := plan.Evaluate(counts)
+	if x.recount != nil {
+		r.CountedSince = int64(x.recount.since)
+	}
+	return r
 }
 
 // Winner returns the challenger that an active experiment is to promote by itself

@@ -15,7 +15,8 @@ import (
 
 // The form of the experiments in a snapshot: a version byte, a count, then of
 // each, ordered by tenant and id, its document (JSON), the tallies of the document's
-// variants, the customers who keep a variant, and those who were assigned. Without
+// variants, the customers who keep a variant, and those who were assigned; with
+// recountedAt in the document also those who were assigned before then. Without
 // experiments it is empty. Version 1 had two sums in place of a tally; no release
 // wrote it.
 const experimentsVersion = 2
@@ -35,6 +36,8 @@ type experimentDocument struct {
 	Unkept     uint64        `json:"unkept,omitempty"`
 	From       decision.Time `json:"from,omitempty"`
 	Open       []byte        `json:"open,omitempty"` // of the tallies: outcomes that wait
+
+	RecountedAt decision.Time `json:"recountedAt,omitempty"`
 }
 
 // capturedExperiment is an experiment as of one log index.
@@ -43,6 +46,7 @@ type capturedExperiment struct {
 	tallies   []byte
 	sticky    *experiment.Sticky
 	customers experiment.CustomersCapture
+	before    experiment.CustomersCapture // of the recount
 }
 
 // ExperimentsCapture is the experiments as of one log index.
@@ -68,7 +72,11 @@ func (x *experimentRecord) capture() capturedExperiment {
 	for _, t := range x.tallies {
 		d.Variants, tallies, d.Open = append(d.Variants, t.variant), t.Append(tallies), t.AppendOpen(d.Open)
 	}
-	return capturedExperiment{d, tallies, x.sticky, x.customers.Capture()}
+	var before experiment.CustomersCapture
+	if x.recount != nil {
+		d.RecountedAt, before = x.recount.since, x.recount.before.Capture()
+	}
+	return capturedExperiment{d, tallies, x.sticky, x.customers.Capture(), before}
 }
 
 // Append appends the encoded experiments.
@@ -95,6 +103,9 @@ func (c ExperimentsCapture) append(b []byte, customers func(*experiment.Customer
 		}
 		b = experiment.AppendKeeps(append(wire.AppendBytes(b, doc), x.tallies...), x.sticky.Keeps())
 		b = customers(&x.customers, b)
+		if x.doc.RecountedAt != 0 {
+			b = customers(&x.before, b)
+		}
 	}
 	return b, nil
 }
@@ -145,6 +156,10 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 		}
 	}
 	keeps, customers := experiment.ReadKeeps(r), experiment.ReadCustomers(r)
+	var before *experiment.Customers
+	if d.RecountedAt != 0 {
+		before = experiment.ReadCustomers(r)
+	}
 	if r.Err() != nil {
 		return r.Err()
 	}
@@ -175,6 +190,9 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 		return fmt.Errorf("experiment %q is %s without all its models", x.ID, x.Status)
 	}
 	x.prepare()
+	if before != nil {
+		x.recountFrom(d.RecountedAt, before)
+	}
 	if t.experiments == nil {
 		t.experiments = map[string]*experimentRecord{}
 	}

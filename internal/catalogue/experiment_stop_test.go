@@ -16,7 +16,7 @@ func TestAnExperimentThatStopsKeepsWhatIsOver(t *testing.T) {
 		counted.Add(1, true, 0, window, 0)
 		counted.Add(2, true, window, window, window)
 		c.dropInactive(&tenant{active: []*experimentRecord{x}}, 3*window/2)
-		if got := counted.Count(10 * window).Samples; got != want {
+		if got := experiment.Counts(10*window, counted)[0].Samples; got != want {
 			t.Errorf("level %d: got %d samples, want %d", level, got, want)
 		}
 	}

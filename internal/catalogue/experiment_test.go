@@ -29,6 +29,7 @@ func experimental(t testing.TB) *Catalogue {
 
 // life is a random life of experiments: the same seed gives the same one.
 func life(c *Catalogue, seed uint64, from, to int) {
+	c.settings.Level = levelRecount - uint8(seed%2)
 	for i := from; i < to; i++ {
 		rng := rand.New(rand.NewPCG(seed, uint64(i)))
 		at := decision.Time(1000 + int64(i)*int64(sticky)/40)

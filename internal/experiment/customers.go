@@ -104,6 +104,13 @@ func (c *Customers) Moved(from, next *Plan) []uint64 {
 	return all
 }
 
+// Clone returns an equal set. The two share their memory until one changes.
+func (c *Customers) Clone() *Customers {
+	c.shared = true
+	clone := *c
+	return &clone
+}
+
 // CustomersCapture is a set as it was at one moment.
 type CustomersCapture struct {
 	slots   []uint64

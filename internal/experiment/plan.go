@@ -31,8 +31,8 @@ type Plan struct {
 	moved    [Buckets]bool // by a recent change
 	sticky   *Sticky
 
-	// Changed says that the experiment had another split before.
-	Changed bool
+	// Mixed says that the counts are also of earlier splits, and allow no verdict.
+	Mixed bool
 }
 
 // NewPlan makes the plan of a valid definition; keyOf returns the key of a

@@ -18,14 +18,17 @@ func TestOneCustomerDecidesNothing(t *testing.T) {
 		rng := rand.New(rand.NewPCG(4, 1))
 		conclusive, won, mean := 0, 0, 0.0
 		for range runs {
-			var challenger Tally
+			var champion, challenger Tally
+			for range max(c.customers, 200) {
+				champion.Add(rng.Uint64(), rng.Float64() < c.rate, 0, 0, 0)
+			}
 			for range c.customers {
 				challenger.Add(rng.Uint64(), rng.Float64() < 0.1, 0, 0, 0)
 			}
 			for range 5000 {
 				challenger.Add(7, true, 0, 0, 0)
 			}
-			r := p.Evaluate([]Count{{}, repeated(rng, c.rate, max(c.customers, 200), 1, 0), challenger.Count(0)}).Variants[1]
+			r := p.Evaluate(Counts(0, new(Tally), &champion, &challenger)).Variants[1]
 			conclusive += count(r.Anytime.Conclusive)
 			won += count(wins(&r))
 			mean += r.Rate / runs
@@ -64,3 +67,38 @@ func TestIntervalsOfFewCustomers(t *testing.T) {
 		}
 	}
 }
+
+// Equal models at 95/5. A few customers answer often and accept 2 %, the others once and accept 20 %.
+func TestHeavyCustomersWeighTheSameInAllVariants(t *testing.T) {
+	const runs = 300
+	p := plan(t, "e", 0, 95_00, 5_00)
+	for _, c := range []struct {
+		customers, answers int
+		heavy              float64
+	}{{12000, 60, 0.02}, {3000, 60, 0.02}, {12000, 200, 0.003}, {12000, 15, 0.03}} {
+		rng := rand.New(rand.NewPCG(6, 1))
+		significant, conclusive := 0, 0
+		for range runs {
+			tallies := []*Tally{{}, {}, {}}
+			for range c.customers {
+				customer, n, rate := rng.Uint64(), 1, 0.2
+				if rng.Float64() < c.heavy {
+					n, rate = c.answers, 0.02
+				}
+				for range n {
+					tallies[p.of[customer%Buckets]].Add(customer, rng.Float64() < rate, 0, 0, 0)
+				}
+			}
+			r := p.Evaluate(Counts(0, tallies...)).Variants[1]
+			significant += count(r.Significant)
+			conclusive += count(r.Anytime.Conclusive)
+		}
+		t.Logf("%+v: of %d runs %d significant, %d conclusive", c, runs, significant, conclusive)
+		if significant > runs*8/100 || conclusive > runs/100 {
+			t.Errorf("%+v: want at most 8 %% and 1 %%", c)
+		}
+	}
+}
+
+// Count returns what counts of a variant alone.
+func (t *Tally) Count(now int64) Count { return Counts(now, t)[0] }

@@ -51,6 +51,9 @@ type Results struct {
 	SRM      SRM             `json:"srm"`
 	// Answers checks whether the samples are divided as planned.
 	Answers SRM `json:"answers"`
+	// CountedSince is the change of the split at which the counts started again, in Unix milliseconds.
+	CountedSince int64 `json:"countedSince,omitempty"`
+	MixedSplits  bool  `json:"mixedSplits,omitempty"` // see Plan.Mixed
 }
 
 // Evaluate returns the results; counts[i] is that of Variants[i].
@@ -58,7 +61,7 @@ func (p *Plan) Evaluate(counts []Count) Results {
 	const champion = 1
 	base := counts[champion]
 	level := alpha / float64(max(len(p.Variants)-2, 1))
-	results := Results{Variants: make([]VariantResult, 0, len(counts))}
+	results := Results{Variants: make([]VariantResult, 0, len(counts)), MixedSplits: p.Mixed}
 	assigned, shares := make([]uint64, len(counts)), make([]float64, len(counts))
 	for i, c := range counts {
 		v := &p.Variants[i]
@@ -68,6 +71,10 @@ func (p *Plan) Evaluate(counts []Count) Results {
 		}
 		r := c.against(base, level)
 		r.Variant, r.ModelID = v.Name, v.ModelID
+		if p.Mixed {
+			r.ZScore, r.PValue, r.UpliftLower, r.UpliftUpper = 0, 1, -1, 1
+			r.Anytime = Anytime{Lower: -1, Upper: 1, PValue: 1}
+		}
 		r.Significant = i != champion && r.PValue < level && min(c.Samples, base.Samples) >= MinSamples
 		if i == champion { // is equal to itself
 			r.UpliftLower, r.UpliftUpper, r.Anytime = 0, 0, Anytime{PValue: 1}
@@ -90,10 +97,10 @@ func (p *Plan) Evaluate(counts []Count) Results {
 
 // answers checks whether the variants have their shares of the samples. Where the outcomes of one
 // variant get lost, or only its negative ones, the rates cannot be compared. Customers who answer
-// often count as many independent ones as they are worth. A split that was changed has no shares to
-// compare all samples with.
+// often count as many independent ones as they are worth. Counts of several splits have no shares to
+// be compared with.
 func (p *Plan) answers(counts []Count) (check SRM) {
-	if p.Changed {
+	if p.Mixed {
 		return SRM{PValue: 1}
 	}
 	dispersion, samples, shares := 1.0, make([]uint64, len(counts)), make([]float64, len(counts))

@@ -149,7 +149,7 @@ func TestAnswersAreDividedAsPlanned(t *testing.T) {
 	if got := p.Evaluate(often).Answers; got.Warning {
 		t.Errorf("of customers who answer often: %+v", got)
 	}
-	p.Changed = true
+	p.Mixed = true
 	if got := p.Evaluate(counts).Answers; got != (SRM{PValue: 1}) {
 		t.Errorf("after a change of the split: %+v", got)
 	}

@@ -286,7 +286,7 @@ func TestLostAnswersMakeNoWinners(t *testing.T) {
 						tallies[i].Add(hash, luck < yes, 0, 0, 0)
 					}
 				}
-				r := plan.Evaluate([]Count{{}, tallies[1].Count(0), tallies[2].Count(0)})
+				r := plan.Evaluate(Counts(0, new(Tally), &tallies[1], &tallies[2]))
 				warning, conclusive = warning || r.Answers.Warning, conclusive || r.Variants[1].Anytime.Conclusive
 			}
 			warned, decided = warned+count(warning), decided+count(conclusive)

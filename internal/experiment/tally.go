@@ -128,29 +128,53 @@ func (g *groups) merge(other *groups) {
 	}
 }
 
-// Count returns what counts at the time now.
-func (t *Tally) Count(now int64) Count {
+// Counts returns what counts at the time now, of variants that are to be compared.
+//
+// All have one limit for heavy customers, or their rates would be those of different kinds of
+// customers. None has a design effect below that of the largest: a small variant may by chance have
+// few of the heavy customers, and its own outcomes do not show that.
+func Counts(now int64, tallies ...*Tally) []Count {
+	counts, all := make([]Count, len(tallies)), make([]groups, len(tallies))
+	most, largest := uint64(0), 0
+	for i, t := range tallies {
+		all[i], counts[i].Open = t.at(now)
+	}
+	if slices.ContainsFunc(all, groups.uneven) {
+		for i := range all {
+			most = max(most, all[i].limit())
+		}
+	}
+	for i := range counts {
+		c, g := &counts[i], all[i].limited(most)
+		c.Samples, c.Positives, c.Excess = g.samples, g.positives, all[i].samples-g.samples
+		c.designEffect = g.designEffect()
+		c.dispersion, c.positiveDispersion = dispersion(c.Samples, g.nn), dispersion(c.Positives, g.xx)
+		if float64(c.Samples)/c.dispersion > float64(counts[largest].Samples)/counts[largest].dispersion { // by customers
+			largest = i
+		}
+	}
+	for i := range counts {
+		counts[i].designEffect = max(counts[i].designEffect, counts[largest].designEffect)
+	}
+	return counts
+}
+
+// at returns a copy of what counts at the time now, and how many outcomes wait.
+func (t *Tally) at(now int64) (g groups, open uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	g := t.counted
-	c := Count{}
+	if g = t.counted; g.by != nil {
+		own := *g.by
+		g.by = &own
+	}
 	for i := range t.open {
 		if o := &t.open[i]; o.until > now {
-			c.Open += o.samples
+			open += o.samples
 		} else {
-			if g.by == t.counted.by && g.by != nil { // readers change nothing
-				own := *g.by
-				g.by = &own
-			}
 			g.merge(&o.groups)
 		}
 	}
-	all := g.samples
-	g = g.limited()
-	c.Samples, c.Positives, c.Excess = g.samples, g.positives, all-g.samples
-	c.designEffect = g.designEffect()
-	c.dispersion, c.positiveDispersion = dispersion(c.Samples, g.nn), dispersion(c.Positives, g.xx)
-	return c
+	return g, open
 }
 
 // dispersion returns the variance of a number of samples over that of independent ones, by its
@@ -178,11 +202,24 @@ const (
 	heavyFloor  = 10
 )
 
-// limited returns the groups with those scaled down that have far more outcomes than the others, so
-// that one customer does not make the rate. Each keeps its own rate.
-func (g *groups) limited() (l groups) {
+// uneven reports whether a group may be above the limit, which costs more to find.
+func (g groups) uneven() bool {
 	if g.samples == 0 {
-		return l
+		return false
+	}
+	least, most := g.samples, uint64(0)
+	for _, o := range g.by {
+		if n := uint64(o.n); n > 0 {
+			least, most = min(least, n), max(most, n)
+		}
+	}
+	return most > max(heavyFactor*least, heavyFloor)
+}
+
+// limit returns with how many outcomes one of these groups may count.
+func (g *groups) limit() uint64 {
+	if g.samples == 0 {
+		return heavyFloor
 	}
 	sizes := make([]uint32, 0, tallyGroups)
 	for _, o := range g.by {
@@ -190,11 +227,16 @@ func (g *groups) limited() (l groups) {
 			sizes = append(sizes, o.n)
 		}
 	}
-	if uint64(slices.Max(sizes)) <= max(heavyFactor*uint64(slices.Min(sizes)), heavyFloor) {
+	slices.Sort(sizes)
+	return max(heavyFactor*uint64(sizes[(len(sizes)-1)*95/100]), heavyFloor)
+}
+
+// limited returns the groups with those scaled down that have more than most outcomes, so that one
+// customer does not make the rate. Each keeps its own rate. 0 is no limit.
+func (g *groups) limited(most uint64) (l groups) {
+	if g.samples == 0 || most == 0 {
 		return *g
 	}
-	slices.Sort(sizes)
-	most := max(heavyFactor*uint64(sizes[(len(sizes)-1)*95/100]), heavyFloor)
 	for i, o := range g.by {
 		if n := uint64(o.n); n > most {
 			o = tallyGroup{uint32(most), uint32((uint64(o.x)*most + n/2) / n)}

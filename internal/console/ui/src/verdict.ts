@@ -22,6 +22,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (r.srm.warning) {
     return { answer: "This test cannot be trusted", text: "Customers are not divided as planned, so its groups cannot be compared. Look for requests that skip the test, then start a new one.", decided: false, broken: true };
   }
+  if (r.mixedSplits) return { answer: "This test cannot be trusted", text: "It has counted over several splits. Change the split or start a new test.", decided: false, broken: !over };
   const won = challengers.filter((v: any) => v.anytime.conclusive && v.anytime.lower > 0).sort((a: any, b: any) => b.rate - a.rate)[0];
   const lost = challengers.length > 0 && challengers.every((v: any) => v.anytime.conclusive && v.anytime.upper < 0);
   if (won) {
@@ -37,6 +38,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (over) return { answer: "No difference was shown", text: "The variants differ by no more than chance explains.", decided: false };
   if (e.status === "draft") return { answer: "Not started", text: "Nobody takes part yet.", decided: false };
   if (e.status === "paused") return { answer: "Paused, and not decided yet", text: "Everybody gets the champion, and nothing counts until the test goes on.", decided: false };
+  if (r.countedSince && days(r.countedSince) < e.promoteAfterDays) return { answer: "Not decided yet", text: "The counts started again when the split was changed. Let it run.", decided: false };
   const end = ends(e), passed = e.startedAt ? days(e.startedAt) + 1 : 0;
   if (Date.now() < end) {
     const early = r.variants.some((v: any) => v.variant !== "__holdout__" && v.insufficientData);

@@ -3,14 +3,20 @@ package lakefile
 import (
 	"bytes"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"unsafe"
+
+	"github.com/parquet-go/parquet-go"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/objectstore"
@@ -243,5 +249,41 @@ func TestAFileIsReplacedWhileItIsRead(t *testing.T) {
 	err = Scan(t.Context(), replacing{store, sync.OnceFunc(func() { write(2) })}, write(3), func(*decision.Outcome) error { rows++; return nil })
 	if rows != 2 || err != nil {
 		t.Errorf("Scan() gave %d rows, %v, want the 2 of the new file", rows, err)
+	}
+}
+
+// An erasure reads and rewrites the files of older builds, which lack some columns.
+func TestDecisionsWithoutChannelAndCategory(t *testing.T) {
+	without := func(of any, name string) []reflect.StructField {
+		return slices.DeleteFunc(reflect.VisibleFields(reflect.TypeOf(of)), func(f reflect.StructField) bool { return f.Name == name })
+	}
+	fields := without(Decision{}, "ChannelID")
+	for i := range fields {
+		if fields[i].Name == "Candidates" {
+			fields[i].Type = reflect.SliceOf(reflect.StructOf(without(Candidate{}, "CategoryID")))
+		}
+	}
+	want := []Decision{
+		{DecisionID: "a", Candidates: []Candidate{{OfferID: "x", Score: 1}, {OfferID: "y", Score: 2, Value: new(3.0)}}},
+		{DecisionID: "b", Candidates: []Candidate{}},
+		{DecisionID: "c", Candidates: []Candidate{{OfferID: "z", PastContact: new(int64(4))}}},
+	}
+	var b bytes.Buffer
+	w := parquet.NewWriter(&b)
+	for _, d := range want {
+		old := reflect.New(reflect.StructOf(fields)).Interface()
+		text, err := json.Marshal(d)
+		if err := errors.Join(err, json.Unmarshal(text, old), w.Write(old)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	store, err := objectstore.Open(t.TempDir())
+	if err := errors.Join(err, w.Close(), put(t.Context(), store, "old", b.Bytes())); err != nil {
+		t.Fatal(err)
+	}
+	var got []Decision
+	err = read(t.Context(), store, &File{Object: objectstore.Object{Name: "old"}}, func(rows []Decision) error { got = append(got, rows...); return nil })
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 }

@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -30,14 +31,17 @@ type Founders struct {
 	Earlier uint8
 }
 
-// restoreLeap is how many log indexes a restore leaves out. Ids of events and interactions are made
+// restoreLeap is how many log indexes a restore leaves out at least. Ids of events and interactions are made
 // of indexes, and other systems know those that the old cluster used after the backup. At 10,000
-// entries a second it takes three years to use so many; 8,000 leaps stay exact in a float64.
+// entries a second it takes three years to use so many; 4,000 restores stay exact in a float64.
 const restoreLeap = 1 << 40
 
-// index is the log index after which the new cluster begins.
+// index is the log index after which the new cluster begins. It leaps once to twice restoreLeap,
+// by the backup's time: a tenant that moved in after the backup brought the leaps of its old
+// cluster along, and equal leaps would end at the same ids.
 func (f *Founders) index(backup *snapshot.Manifest) uint64 {
-	return backup.Index + (1+uint64(f.Earlier))*restoreLeap
+	sum := sha256.Sum256(fmt.Append(nil, backup.CreatedMS, backup.Index))
+	return backup.Index + (1+2*uint64(f.Earlier))*restoreLeap + binary.LittleEndian.Uint64(sum[:])%restoreLeap
 }
 
 // configuration is the membership of the new cluster. A node alone has its id for an

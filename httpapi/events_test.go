@@ -190,6 +190,15 @@ func TestStreamOfEvents(t *testing.T) {
 	if p := a.page("&after=latest", a.viewer); len(p.Data) != 0 || p.HasMore || p.Cursor != crowned.id {
 		t.Errorf("behind the latest: %+v", p)
 	}
+	// A cursor from beyond the log, as after a restore, is a gap.
+	beyond := event.ID{Index: 1 << 41}.String()
+	if p := a.page("&after="+beyond, a.viewer); !p.Missed || len(p.Data) != len(ids) || p.Cursor != crowned.id {
+		t.Errorf("from beyond the log: %+v, want missed and all events", p)
+	}
+	lost := a.stream("?after="+beyond, a.viewer)
+	lost.event("reset")
+	lost.event("model.created")
+	lost.stop()
 	// Nothing of it is another tenant's.
 	if p := a.page("", a.stranger); len(p.Data) != 0 {
 		t.Errorf("another tenant sees %+v", p)

@@ -85,6 +85,7 @@ func (x *eventStreams) release(tenant string) {
 type eventQuery struct {
 	filter event.Filter
 	after  event.ID
+	beyond bool // after is not of this log: the answer begins with the oldest event
 	stream bool
 }
 
@@ -102,8 +103,11 @@ func (s *Server) events(rq *request) error {
 		return s.streamEvents(rq, q)
 	}
 	view := s.engine.Notifications.Events(rq.tenant())
+	if q.beyond {
+		q.after = view.Dropped
+	}
 	page := view.Page(q.after, q.filter, p.Limit)
-	out := eventPage{Data: make([]*event.Event, len(page.Events)), Cursor: page.Through, HasMore: page.More, Missed: page.Missed}
+	out := eventPage{Data: make([]*event.Event, len(page.Events)), Cursor: page.Through, HasMore: page.More, Missed: page.Missed || q.beyond}
 	for i := range page.Events {
 		out.Data[i] = &page.Events[i]
 	}
@@ -166,8 +170,11 @@ func (rq *request) eventQuery() (q eventQuery, err error) {
 		if q.after, ok = event.ParseID(after); !ok {
 			return q, decision.Invalid(name, "must be the id of an event, oldest, recent or latest, got %q", clip(after))
 		}
+		if n := rq.server.engine.Notifications; q.stream || !n.Node.Stale() { // pages go on without a leader
+			q.beyond, err = n.Beyond(rq.ctx, q.after)
+		}
 	}
-	return q, nil
+	return q, err
 }
 
 func (s *Server) streamEvents(rq *request, q eventQuery) error {
@@ -179,6 +186,10 @@ func (s *Server) streamEvents(rq *request, q eventQuery) error {
 	rq.contentType = mediaEvents
 	x := &eventStream{rq: rq, tenant: tenant, filter: q.filter, at: q.after, listener: s.engine.Notifications.Listen(tenant), beat: time.NewTimer(s.streams.heartbeat)}
 	x.out = append(rq.out[:0], fmt.Sprintf("retry: %d\n", reconnectAfter.Milliseconds())...)
+	if q.beyond {
+		view := s.engine.Notifications.Events(tenant)
+		x.out, x.at = appendReset(x.out, q.after, &view), view.Dropped
+	}
 	x.out = x.appendBeat(x.out)
 	rq.replyStream = x
 	return nil

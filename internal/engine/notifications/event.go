@@ -1,6 +1,7 @@
 package notifications
 
 import (
+	"context"
 	"sync"
 	"sync/atomic"
 
@@ -10,6 +11,19 @@ import (
 // Events returns a tenant's events as they are on this node. It takes no lock.
 func (s *Notifications) Events(tenant string) event.View {
 	return s.Machine.Directory.Events(tenant)
+}
+
+// Beyond reports whether an id is after the end of the cluster's log, as one may be that was lost
+// with a restore. Only the leader can tell that from a node that is behind.
+func (s *Notifications) Beyond(ctx context.Context, id event.ID) (bool, error) {
+	beyond := func() bool { return id.Index > max(s.Machine.History.Applied(), s.Node.AppliedIndex()) }
+	if !beyond() {
+		return false, nil
+	}
+	if err := s.Node.Barrier(ctx); err != nil {
+		return false, err
+	}
+	return beyond(), nil
 }
 
 // Feed notifies those who wait for events. It costs the apply

@@ -49,8 +49,9 @@ func applyDeleteTenant(m *Machine, ctx *entryContext, _ string, c command.Delete
 		return Nothing{}, err
 	}
 	m.stopOptimizations(ctx, t.ID)
-	m.State.DropTenant(&t)         // with its alerts first: nobody is left who reads that they closed
-	if t.Place != catalogue.Left { // or the lake would lose what the history does not have any more
+	m.State.DropTenant(&t) // with its alerts first: nobody is left who reads that they closed
+	// The lake retains the files of a tenant that left, and has none of a copy that never took writes.
+	if t.Place != catalogue.Left && !c.IfCopy {
 		if err := m.removeCopies(ctx, t.ID, "", ""); err != nil {
 			return Nothing{}, err
 		}

@@ -23,6 +23,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/lakefile"
@@ -173,6 +174,9 @@ func (l *Lakes) ShipDecisions(ctx context.Context) {
 		}
 		if _, err := l.Machine.Directory.Tenant(tenant); err != nil || l.state().Leaving(tenant) {
 			return nil // deleted, and its files will be
+		}
+		if l.Machine.Directory.Tenants()[tenant].Place == catalogue.Entering {
+			return fmt.Errorf("the move of tenant %s is not finished", tenant) // see Writer.write
 		}
 		rows, err := lakefile.WriteDecisions(ctx, l.store, tenant, name, read)
 		l.rows.Add(uint64(rows))

@@ -133,15 +133,20 @@ func (w *Writer) write(ctx context.Context, now time.Time) error {
 	}
 	upTo := w.Machine.History.Applied()
 	tenants := w.Machine.Directory.Tenants()
+	written := decision.TimeOf(now)
 	for _, t := range sorted(tenants) {
-		if w.state().Leaving(t.ID) || t.Place == catalogue.Arriving {
-			continue // the files are of a former tenant of this name, or the history is not complete
+		if t.Place == catalogue.Arriving || t.Place == catalogue.Entering {
+			continue // the move may be undone, and that removes no files
+		}
+		if w.state().Leaving(t.ID) {
+			written = 0 // the files are of a former tenant of this name: the lake lags until they are gone
+			continue
 		}
 		if err := w.tenant(ctx, &t, upTo, now); err != nil {
 			return err
 		}
 	}
-	return do(ctx, w.Core, lake.KindMove, lake.Move{ID: w.state().ID, Written: decision.TimeOf(now)})
+	return do(ctx, w.Core, lake.KindMove, lake.Move{ID: w.state().ID, Written: written})
 }
 
 func sorted(tenants map[string]catalogue.Tenant) []catalogue.Tenant {

@@ -88,19 +88,21 @@ func (l *auditLog) excess(at decision.Time, most uint64, age decision.Time) int 
 	return max(len(l.segments)-1, 0)
 }
 
-// AuditLoss returns the largest share of any audit log that other settings would drop.
-func (c *Catalogue) AuditLoss(s *Settings, steady decision.Time) (most float64) {
+// loss returns the share of the log that other settings would drop.
+func (l *auditLog) loss(s *Settings, steady decision.Time) float64 {
 	entries, age := s.auditBounds()
-	share := func(l *auditLog) float64 {
-		n := l.excess(steady, entries, age)
-		if n == 0 {
-			return 0
-		}
-		return float64(l.segments[n-1].Last-l.chain.Dropped) / float64(l.chain.Length-l.chain.Dropped)
+	n := l.excess(steady, entries, age)
+	if n == 0 {
+		return 0
 	}
-	most = share(&c.audit)
+	return float64(l.segments[n-1].Last-l.chain.Dropped) / float64(l.chain.Length-l.chain.Dropped)
+}
+
+// AuditLoss returns the largest share of any audit log that other settings would drop.
+func (c *Catalogue) AuditLoss(s *Settings, steady decision.Time) float64 {
+	most := c.audit.loss(s, steady)
 	for _, t := range c.tenants {
-		most = max(most, share(&t.audit))
+		most = max(most, t.audit.loss(s, steady))
 	}
 	return most
 }

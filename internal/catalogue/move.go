@@ -106,6 +106,30 @@ func (c *Catalogue) SetMove(id string, m Move) (Tenant, error) {
 	return t.Tenant, nil
 }
 
+// Arrival is the catalogue that a tenant brings from another cluster, before it is adopted.
+type Arrival struct{ From *Catalogue }
+
+// AuditLoss returns the share of the tenant's audit log that the settings would drop.
+func (a Arrival) AuditLoss(s *Settings, steady decision.Time) (most float64) {
+	for _, t := range a.From.tenants {
+		most = max(most, t.audit.loss(s, steady))
+	}
+	return most
+}
+
+// Shift adds to the tenant's steady times.
+func (a Arrival) Shift(by decision.Time) {
+	for _, t := range a.From.tenants {
+		for i := range t.audit.segments {
+			t.audit.segments[i].Opened += by
+			t.audit.segments[i].Newest += by
+		}
+		for i := range t.requests {
+			t.requests[i] += by
+		}
+	}
+}
+
 // Adopt takes a tenant of another catalogue, which is not used any more. Here it has the number
 // of the one that it takes the place of.
 func (c *Catalogue) Adopt(from *Catalogue, id string, m Move) Tenant {

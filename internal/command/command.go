@@ -225,6 +225,9 @@ type MoveTenant struct {
 	// Lease is after how many milliseconds the tenant is at home again.
 	Lease   decision.Time `json:"lease,omitempty"`
 	Attempt string        `json:"attempt,omitempty" since:"8"`
+	// MaxDrop is the largest share of a tenant that enters which lower limits may drop. Earlier
+	// builds leave it out: then nothing is checked, and the tenant's steady times are not shifted.
+	MaxDrop float64 `json:"maxDrop,omitempty" since:"8"`
 }
 
 // CreateKey makes an API key; the hash stands for the secret.

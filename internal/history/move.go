@@ -123,9 +123,13 @@ func (b *Batch) Import(tenant uint32, key, value string) error {
 	return nil
 }
 
+// Admit decides on a tenant of another store. shift is what is added to its times, so that its
+// ages stay: each log has a time of its own. loss is the share that the limits here will drop.
+type Admit func(shift decision.Time, loss float64) error
+
 // Adopt makes a tenant what a store was captured with that had one tenant alone; its entries were
-// imported. An error means that nothing was changed.
-func (b *Batch) Adopt(tenant uint32, capture io.Reader) error {
+// imported. An error means that nothing was changed. Without admit its times stay as they are.
+func (b *Batch) Adopt(tenant uint32, capture io.Reader, admit Admit) error {
 	if b.err != nil {
 		return b.err
 	}
@@ -139,6 +143,17 @@ func (b *Batch) Adopt(tenant uint32, capture io.Reader) error {
 	}
 	if from.applied.Load() >= b.index {
 		return fmt.Errorf("history: the tenant was captured at %d, which is after %d", from.applied.Load(), b.index)
+	}
+	if admit != nil {
+		shift := b.at - from.clock
+		for i := range t.segments {
+			t.segments[i].opened += shift
+			t.segments[i].newest += shift
+		}
+		allCopied := func(uint32) uint64 { return b.index } // a lake only delays the loss
+		if err := admit(decision.Time(shift), t.loss(b.at, b.limits, allCopied)); err != nil {
+			return err
+		}
 	}
 	for model, refs := range place.states { // pieces that it was made of
 		b.drop(place, model, refs)

@@ -76,7 +76,7 @@ func TestMoveToAnotherStore(t *testing.T) {
 	}
 	c.Release()
 	b = to.Begin(entries+3, entries)
-	if err := b.Adopt(5, &captured); err != nil {
+	if err := b.Adopt(5, &captured, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := b.Commit(); err != nil {

@@ -200,6 +200,19 @@ func (a *Answers) pop(t *table) bool {
 	return true
 }
 
+// Shift adds to the times of all answers. Nobody else may have them, as a capture does.
+func (a *Answers) Shift(by decision.Time) {
+	a.swept += by
+	for _, t := range a.tenants {
+		t.sum = 0
+		for _, ans := range t.queue[t.head:] {
+			if ans.At += by; t.byKey[ans.Key] == ans {
+				t.sum += ans.fingerprint()
+			}
+		}
+	}
+}
+
 // Adopt takes the answers of a tenant of another memory, which is not used any more. Here the
 // tenant has another number; the keys stay as they are.
 func (a *Answers) Adopt(from *Answers, was, is uint32) {

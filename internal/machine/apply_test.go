@@ -24,6 +24,7 @@ import (
 
 // logless is a machine whose entries the test makes itself.
 type logless struct {
+	lag   decision.Time // of the steady time
 	t     testing.TB
 	m     *Machine
 	index uint64
@@ -55,7 +56,7 @@ func (l *logless) apply(commands ...string) []any {
 	type applied struct{ results []any }
 	done := make(chan applied, 1)
 	go func() {
-		a := l.m.Apply(&cluster.Entry{Index: l.index, Term: 1, At: 1_770_000_000_000 + int64(l.index), Steady: 1_770_000_000_000 + int64(l.index), Commands: commands})
+		a := l.m.Apply(&cluster.Entry{Index: l.index, Term: 1, At: 1_770_000_000_000 + int64(l.index), Steady: 1_770_000_000_000 + int64(l.index) - int64(l.lag), Commands: commands})
 		<-a.Done
 		done <- applied{a.Results}
 	}()

@@ -56,7 +56,7 @@ func applyMoveTenant(m *Machine, ctx *entryContext, _ string, c command.MoveTena
 		}
 	}
 	if c.To == catalogue.Entering {
-		return m.adopt(ctx, t)
+		return m.adopt(ctx, t, c.MaxDrop)
 	}
 	move := catalogue.Move{Place: c.To, Attempt: c.Attempt}
 	if c.Lease > 0 {
@@ -117,7 +117,7 @@ func (m *Machine) section(t *tenantRuntime, name string) (string, error) {
 }
 
 // adopt makes the tenant of its pieces.
-func (m *Machine) adopt(ctx *entryContext, t *tenantRuntime) (catalogue.Tenant, error) {
+func (m *Machine) adopt(ctx *entryContext, t *tenantRuntime, maxDrop float64) (catalogue.Tenant, error) {
 	read := func(name string) (string, error) { return m.section(t, name) }
 	others := state.New(monitor.NewBook())
 	if err := others.Restore(read); err != nil {
@@ -149,7 +149,7 @@ func (m *Machine) adopt(ctx *entryContext, t *tenantRuntime) (catalogue.Tenant, 
 		}
 	}
 	summaries, _ := read(state.SectionSummaries) // as above: an error would have ended the process
-	if err := ctx.batch.Adopt(t.Ordinal, strings.NewReader(summaries)); err != nil {
+	if err := ctx.batch.Adopt(t.Ordinal, strings.NewReader(summaries), m.Admit(&others, ctx.steady, maxDrop)); err != nil {
 		return t.Tenant, incomplete(err)
 	}
 	t.Tenant = m.State.Adopt(&others, t.ID, catalogue.Move{Place: catalogue.Entering, Attempt: t.Attempt})
@@ -157,6 +157,9 @@ func (m *Machine) adopt(ctx *entryContext, t *tenantRuntime) (catalogue.Tenant, 
 }
 
 func incomplete(err error) error {
+	if refused := (*decision.Error)(nil); errors.As(err, &refused) && refused.Reason == ReasonDropsTooMuch {
+		return err
+	}
 	return &decision.Error{Kind: decision.KindConflict, Msg: "the tenant is not complete: " + err.Error(), Err: err}
 }
 

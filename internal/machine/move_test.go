@@ -5,12 +5,15 @@ import (
 	"encoding/binary"
 	"errors"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/idempotency"
+	"github.com/praetor-engine/praetor/internal/part/lake"
 	"github.com/praetor-engine/praetor/internal/state"
 	"github.com/praetor-engine/praetor/internal/wire"
 	"github.com/praetor-engine/praetor/snapshot"
@@ -167,5 +170,115 @@ func compare(t *testing.T, here, there *logless) {
 	}
 	if g, w := there.m.Directory.AuditChain("t1").Chain, here.m.Directory.AuditChain("t1").Chain; g != w {
 		t.Errorf("the audit log = %+v, want %+v", g, w)
+	}
+}
+
+// cell returns a machine with small limits.
+func cell(t *testing.T, lag decision.Time, change func(*catalogue.Settings)) *logless {
+	l := newLogless(t)
+	l.lag = lag
+	s := catalogue.Settings{MaxHistoryRows: 1000, MaxHistoryDays: 7, MaxSummaryCustomers: 1000, MaxAuditDays: 7, MaxAuditEntries: 64}
+	change(&s)
+	l.succeed(command.KindSetSettings, "", command.SetSettings{Settings: s})
+	return l
+}
+
+func sameLimits(*catalogue.Settings) {}
+
+func (l *logless) succeed(kind command.Kind, tenant string, c any) {
+	l.t.Helper()
+	if err, failed := l.apply(encode(l.t, kind, tenant, c))[0].(error); failed {
+		l.t.Fatal(err)
+	}
+}
+
+// addKey makes an audit entry of the tenant mv.
+func (l *logless) addKey(n byte) {
+	l.succeed(command.KindCreateKey, "mv", command.CreateKey{Key: catalogue.Key{ID: string('a' + rune(n)), Name: "k", Role: "viewer"}, Hash: catalogue.KeyHash{n}})
+}
+
+// withMover gives the machine a tenant mv, and returns the command of its 40 outcomes.
+func (l *logless) withMover() string {
+	l.succeed(command.KindCreateTenant, "", command.CreateTenant{ID: "mv", Name: "mv"})
+	for n := range byte(5) {
+		l.addKey(n)
+	}
+	outcomes := recordOf(command.Header{Tenant: "mv", Level: command.Level}, keyed(mixed(40))...)
+	l.apply(outcomes)
+	return outcomes
+}
+
+func (l *logless) enter(from *logless, maxDrop float64) error {
+	l.importTenant(from, "mv", 0, false)
+	err, _ := l.apply(encode(l.t, command.KindMoveTenant, "", command.MoveTenant{ID: "mv", To: catalogue.Entering, MaxDrop: maxDrop}))[0].(error)
+	return err
+}
+
+// Nothing is older or younger after a move, whichever cell stood still.
+func TestMoveRetainsAges(t *testing.T) {
+	const day = idempotency.Lifetime
+	for _, lags := range [][2]decision.Time{{10 * day, 0}, {0, 10 * day}} {
+		here, there := cell(t, lags[0], sameLimits), cell(t, lags[1], sameLimits)
+		again := here.withMover()
+		quota := func(l *logless) int {
+			q, _ := l.m.Catalogue.CountRegistryRequest("mv", 1_770_000_000_000-l.lag)
+			return q.Remaining
+		}
+		before := quota(here)
+		if err := there.enter(here, 0.1); err != nil {
+			t.Fatal(err)
+		}
+		there.moveTenant("mv", catalogue.Home, 0)
+		if got := quota(there); got != before-1 {
+			t.Errorf("lags %v: %d requests to the registry remain, want %d", lags, got, before-1)
+		}
+		for i, expired := range []bool{false, true} {
+			there.lag -= day/2 + decision.Time(i)*8*day
+			there.addKey(byte(10 + i))
+			rows, dropped := there.digest().Interactions["mv"], there.m.Catalogue.AuditChain("mv").Dropped
+			known := there.apply(again)[0].([]OutcomeResult)[0].Duplicate
+			if (rows == 0) != expired || (dropped >= 5) != expired || known == expired {
+				t.Errorf("lags %v: %d rows, %d audit entries dropped, key known: %v; want expired: %v", lags, rows, dropped, known, expired)
+			}
+		}
+	}
+}
+
+func TestMoveToLowerLimits(t *testing.T) {
+	here := cell(t, 0, sameLimits)
+	here.withMover()
+	more := mixed(100)
+	for i := range more {
+		more[i].CustomerID = strconv.Itoa(i)
+	}
+	here.apply(recordOf(command.Header{Tenant: "mv", Level: command.Level}, more...))
+	for name, lower := range map[string]func(*catalogue.Settings){
+		"rows":      func(s *catalogue.Settings) { s.MaxHistoryRows = 100 },
+		"customers": func(s *catalogue.Settings) { s.MaxSummaryCustomers = 64 },
+		"audit":     func(s *catalogue.Settings) { s.MaxAuditEntries = 2 },
+	} {
+		there := cell(t, 0, lower)
+		there.succeed(lake.KindOpen, "", lake.Open{ID: "lake"})
+		var refused *decision.Error
+		if err := there.enter(here, 0.1); !errors.As(err, &refused) || refused.Reason != ReasonDropsTooMuch {
+			t.Errorf("%s: entering = %v, want %s", name, err, ReasonDropsTooMuch)
+		}
+		there.succeed(command.KindDeleteTenant, "", command.DeleteTenant{ID: "mv", IfCopy: true})
+		if err := there.enter(here, 1); err != nil {
+			t.Errorf("%s: entering with any loss = %v", name, err)
+		}
+	}
+}
+
+func TestUndoneMoveDoesNotStopTheLake(t *testing.T) {
+	here, there := cell(t, 0, sameLimits), cell(t, 0, sameLimits)
+	here.withMover()
+	there.succeed(lake.KindOpen, "", lake.Open{ID: "lake"})
+	if err := there.enter(here, 0.1); err != nil {
+		t.Fatal(err)
+	}
+	there.succeed(command.KindDeleteTenant, "", command.DeleteTenant{ID: "mv", IfCopy: true})
+	if Part[*lake.Lake](&there.m.Directory).State().Leaving("mv") {
+		t.Error("the lake waits for a removal of the tenant")
 	}
 }

@@ -21,7 +21,7 @@ var (
 )
 
 // ReasonDropsTooMuch refines the refusal of settings.
-const ReasonDropsTooMuch = "drops_too_much"
+const ReasonDropsTooMuch = state.ReasonDropsTooMuch
 
 // applySetSettings passes the replicated settings to what they govern.
 func applySetSettings(m *Machine, ctx *entryContext, _ string, c command.SetSettings) (Nothing, error) {

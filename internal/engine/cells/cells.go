@@ -25,6 +25,7 @@ type Cells struct {
 	*core.Core
 	pending *pending.Store
 	dir     string        // of the node's data
+	maxDrop float64       // see command.MoveTenant
 	one     chan struct{} // full during an export
 }
 
@@ -32,14 +33,14 @@ type Cells struct {
 const leftovers = "moving-"
 
 // New returns what moves tenants. It removes what a crash left of an export.
-func New(on *core.Core, remembered *pending.Store, dataDir string) *Cells {
+func New(on *core.Core, remembered *pending.Store, dataDir string, maxDrop float64) *Cells {
 	all, _ := filepath.Glob(filepath.Join(dataDir, leftovers+"*")) // the pattern is in order
 	for _, dir := range all {
 		if err := os.RemoveAll(dir); err != nil {
 			on.Log.Warn().Err(err).Msg("the files of an export are left over")
 		}
 	}
-	return &Cells{Core: on, pending: remembered, dir: dataDir, one: make(chan struct{}, 1)}
+	return &Cells{Core: on, pending: remembered, dir: dataDir, maxDrop: maxDrop, one: make(chan struct{}, 1)}
 }
 
 // MaxLease bounds how long a tenant waits for who moves it.
@@ -58,7 +59,11 @@ func (s *Cells) Move(ctx context.Context, w core.Write, id, attempt string, to c
 		}
 	}
 	w.Principal.TenantID = ""
-	return core.Do[catalogue.Tenant](ctx, s.Core, w.Header(command.KindMoveTenant), command.MoveTenant{ID: id, To: to, Lease: decision.Time(lease.Milliseconds()), Attempt: attempt})
+	c := command.MoveTenant{ID: id, To: to, Lease: decision.Time(lease.Milliseconds()), Attempt: attempt}
+	if to == catalogue.Entering {
+		c.MaxDrop = s.maxDrop
+	}
+	return core.Do[catalogue.Tenant](ctx, s.Core, w.Header(command.KindMoveTenant), c)
 }
 
 // Discard deletes a tenant if it is a copy that the attempt brought or left behind.

@@ -2767,7 +2767,7 @@ paths:
       description: |
         A step of `praetor tenants move`; `docs/cells.md` has their order. While a tenant is `leaving`, `left` or `entering`, its writes are
         answered 503 with the reason `tenant_moves`, and scores go on. `copying` and `leaving` end by themselves after the lease.
-        `home` ends a move, in either cluster.
+        `home` ends a move, in either cluster. `entering` is answered 409 with the reason `drops_too_much` if lower limits would drop more of the tenant than `--max-drop`.
       parameters:
         - {$ref: "#/components/parameters/TenantID"}
         - {name: attempt, in: query, description: "names one attempt to move the tenant. `copying` begins it in the old cluster. `arriving` needs it, and makes the tenant in the new one. Other steps get 409 unless it is the tenant's", schema: {type: string, maxLength: 255}}
@@ -4681,7 +4681,7 @@ components:
         data: {type: array, items: {$ref: "#/components/schemas/Event"}}
         cursor: {type: string, description: the after of the next page}
         hasMore: {type: boolean}
-        missed: {type: boolean, description: events between after and the first of the page are not kept any more}
+        missed: {type: boolean, description: "events between after and the first of the page are not kept any more; or after is beyond the log, and the page begins with the oldest event"}
     WebhookCreate:
       type: object
       required: [url]

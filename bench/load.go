@@ -20,7 +20,7 @@ type LoadPlan struct {
 	Only  []string      `placeholder:"NAME,…" help:"Only these kinds of requests (${traffics})."`
 	Model string        `default:"logistic_regression" placeholder:"TYPE" help:"Type of the model that scores and ranks (${default})."`
 	Nodes int           `default:"1" placeholder:"N" help:"Nodes of the cluster; the leader gets the requests (${default})."`
-	Open  time.Duration `default:"30s" placeholder:"D" help:"Length of each open loop; 0s: none (${default})."`
+	Open  time.Duration `default:"30s" placeholder:"D" help:"Length of the open loop with targets, the others take at most 30s; 0s: none (${default})."`
 	Plot  string        `type:"path" placeholder:"FILE" help:"Draw the latencies of the open loops into this file, as SVG."`
 
 	Versus []string `placeholder:"FLAG,…" help:"In place of bare servers and open loops, hold a second cluster against the first, with these flags of serve; write --versus=--monitor-scores=0."`

@@ -32,6 +32,9 @@ type part struct {
 	share, atMost float64 // atMost 0: no bound
 }
 
+// longestOther bounds the open loops that have no targets.
+const longestOther = 30 * time.Second
+
 // mixes leave the server time, so that latencies are its own and not those of a queue. The
 // bare server shows what client, kernel and scheduler contribute.
 var mixes = []mix{
@@ -57,13 +60,17 @@ func (o *Options) openLoops(ctx context.Context, s *site, kinds []measured, plan
 			continue
 		}
 		o.logf("  open loop: %s", m.name)
-		runs, err := m.run(ctx, s, byName, plan.Open)
+		d := plan.Open
+		if !m.limits {
+			d = min(d, longestOther)
+		}
+		runs, err := m.run(ctx, s, byName, d)
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}
 		panel := chart.Panel{Title: m.name, Unit: "latency, ms", XName: "nines of the quantile (2: 99 %)", XMax: 4, XStep: 1}
 		for i, run := range runs {
-			rate := float64(run.Requests) / plan.Open.Seconds()
+			rate := float64(run.Requests) / d.Seconds()
 			r.Open = append(r.Open, results.Open{Variant: m.name + ": " + m.parts[i].name, Rate: rate, Latency: results.LatencyOf(run.Latency)})
 			panel.Lines = append(panel.Lines, quantiles(m.parts[i].name, i, run.Latency))
 		}

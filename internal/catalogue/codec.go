@@ -144,6 +144,9 @@ func Restore(registry []byte) (*Catalogue, error) {
 		if err == nil && c.tenants[t.ID] != nil {
 			err = fmt.Errorf("it is duplicated")
 		}
+		if err == nil && i > 0 && t.Ordinal <= doc.Tenants[i-1].Ordinal {
+			err = fmt.Errorf("its number %d is not above that of the one before", t.Ordinal)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("catalogue: read the registry: tenant %q: %w", doc.Tenants[i].ID, err)
 		}

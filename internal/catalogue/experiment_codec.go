@@ -142,6 +142,9 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 	if err := json.NewDecoder(strings.NewReader(r.String())).Decode(&d); err != nil {
 		return err
 	}
+	if d.Experiment == nil {
+		return fmt.Errorf("one has no definition")
+	}
 	var tallies []tally
 	for _, variant := range d.Variants {
 		tallies = append(tallies, tally{variant, experiment.ReadTally(r)})
@@ -165,8 +168,6 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 	}
 	t := c.tenants[d.TenantID]
 	switch {
-	case d.Experiment == nil:
-		return fmt.Errorf("one has no definition")
 	case t == nil:
 		return fmt.Errorf("experiment %q is of tenant %q, who is not there", d.Experiment.ID, d.TenantID)
 	case t.experiments[d.Experiment.ID] != nil || t.experimentOf(d.Experiment.Key) != nil:

@@ -122,7 +122,9 @@ func readEvent(r *wire.Reader, now int64) (e Event) {
 	e.Visitor = r.String()
 	at, key := now, uint64(0)
 	if flags&flagTime != 0 {
-		at = r.Varint()
+		if at = r.Varint(); at == 0 {
+			r.Fail("an event with the time 0, which is written as none")
+		}
 	}
 	if flags&flagKey != 0 {
 		key = r.Uint64()

@@ -90,7 +90,11 @@ func ReadMoved(form string, tenant uint32, tenantID string) ([]Moved, error) {
 		d.Version, d.CustomerID = r.Uvarint(), r.String()
 		d.Row = command.ReadRow(&r, nil)
 		for range r.Count(11) {
-			d.Offers = append(d.Offers, Offer{ID: r.String(), CategoryID: r.String(), Propensity: r.Float(), Attributes: command.ReadRow(&r, nil)})
+			o := Offer{ID: r.String(), CategoryID: r.String(), Propensity: r.Float(), Attributes: command.ReadRow(&r, nil)}
+			if math.Abs(o.Propensity) > math.MaxFloat32 { // it is stored in 32 bits
+				r.Fail("a propensity of %v", o.Propensity)
+			}
+			d.Offers = append(d.Offers, o)
 		}
 		all = append(all, d)
 	}

@@ -149,5 +149,8 @@ func (t *offers) release(number uint32) {
 func (t *offers) id(number uint32) string {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
+	if number >= t.ids.len() {
+		return ""
+	}
 	return *t.ids.at(number)
 }

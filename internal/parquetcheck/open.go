@@ -17,7 +17,7 @@ import (
 const maxFooter = 64 << 20
 
 // Open checks the description at the end of a file and opens it, without its indexes and Bloom
-// filters. Whoever reads a column calls Pages first.
+// filters. Call Pages before a column is read.
 func Open(r io.ReaderAt, size int64, options ...parquet.FileOption) (*parquet.File, error) {
 	var tail [8]byte
 	const frame = 4 + 4 + 4 // magic bytes at both ends, the description's length

@@ -95,7 +95,7 @@ func checkPage(column *parquet.Column, codec format.CompressionCodec, h *format.
 	case format.DataPageV2:
 		w.values(column, v2.Encoding, maxPage)
 	case format.DictionaryPage:
-		if e := h.DictionaryPageHeader.V.Encoding; e != format.Plain && e != format.PlainDictionary {
+		if e := h.DictionaryPageHeader.V.Encoding; e != format.Plain && e != plainDictionary {
 			w.fail()
 		}
 	}

@@ -8,6 +8,9 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 )
 
+// plainDictionary is deprecated for writers, but many files have it.
+var plainDictionary = parquet.PlainDictionary.Encoding()
+
 // Some encodings have counts of their own, which the library believes: six bytes can say "two
 // billion times 1".
 
@@ -18,7 +21,7 @@ func (w *walker) values(column *parquet.Column, e format.Encoding, maxPage int64
 	}
 	switch e {
 	case format.Plain, format.ByteStreamSplit:
-	case format.PlainDictionary, format.RLEDictionary:
+	case plainDictionary, format.RLEDictionary:
 		width := min(w.take(1)[0], 32)
 		w.runs(uint64(len(w.rest)), 1<<width-1)
 	case format.RLE:

@@ -32,11 +32,11 @@ type Loss struct {
 	TenantID string `json:"tenantId,omitempty"`
 }
 
-// KindAbsence is the kind of the command that an Absence is, LevelAbsence its level.
-const (
-	KindAbsence  command.Kind = 89
-	LevelAbsence              = 8
-)
+// KindAbsence is the kind of the command that an Absence is.
+const KindAbsence command.Kind = 89
+
+// LevelAbsence is the level of that command.
+const LevelAbsence = 8
 
 // Absence says that an experiment cannot wait any longer for the silence of a node that is away. It
 // is not stored: the node may come back with its decisions.

@@ -64,13 +64,13 @@ func (o *Options) openLoops(ctx context.Context, s *site, kinds []measured, plan
 		if !m.limits {
 			d = min(d, longestOther)
 		}
-		runs, err := m.run(ctx, s, byName, d)
+		runs, err := m.run(ctx, s, byName, d, r)
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}
 		panel := chart.Panel{Title: m.name, Unit: "latency, ms", XName: "nines of the quantile (2: 99 %)", XMax: 4, XStep: 1}
 		for i, run := range runs {
-			rate := float64(run.Requests) / d.Seconds()
+			rate := float64(run.Requests) / run.Elapsed.Seconds()
 			r.Open = append(r.Open, results.Open{Variant: m.name + ": " + m.parts[i].name, Rate: rate, Latency: results.LatencyOf(run.Latency)})
 			panel.Lines = append(panel.Lines, quantiles(m.parts[i].name, i, run.Latency))
 		}
@@ -96,9 +96,10 @@ func limits(name string, l results.Latency) (figures []results.Figure) {
 	return figures
 }
 
-// run sends all parts at once.
-func (m *mix) run(ctx context.Context, s *site, kinds map[string]measured, d time.Duration) ([]generator.Run, error) {
+// run sends all parts at once, and notes in the report which fell behind.
+func (m *mix) run(ctx context.Context, s *site, kinds map[string]measured, d time.Duration, r *results.Report) ([]generator.Run, error) {
 	runs, errs := make([]generator.Run, len(m.parts)), make([]error, len(m.parts)+1)
+	notes := make([]string, len(m.parts))
 	var parts, training sync.WaitGroup
 	busy, stop := context.WithCancel(ctx)
 	if m.training {
@@ -119,7 +120,9 @@ func (m *mix) run(ctx context.Context, s *site, kinds map[string]measured, d tim
 		}
 		parts.Go(func() {
 			var err error
-			if runs[i], err = k.load.Open(ctx, rate/float64(k.kind.each), d); err != nil {
+			if runs[i], err = k.load.Open(ctx, rate/float64(k.kind.each), d); errors.Is(err, generator.ErrBehind) {
+				notes[i] = fmt.Sprintf("%s: %s: %v, ended after %.0f s", m.name, p.name, err, runs[i].Elapsed.Seconds())
+			} else if err != nil {
 				errs[i] = fmt.Errorf("%s: %w", p.name, err)
 			}
 		})
@@ -127,6 +130,7 @@ func (m *mix) run(ctx context.Context, s *site, kinds map[string]measured, d tim
 	parts.Wait()
 	stop()
 	training.Wait()
+	r.Notes = append(r.Notes, slices.DeleteFunc(notes, func(n string) bool { return n == "" })...)
 	return runs, errors.Join(errs...)
 }
 

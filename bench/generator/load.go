@@ -80,29 +80,46 @@ func (l *Load) Once(ctx context.Context, d time.Duration) (Run, error) {
 	})
 }
 
+// ErrBehind ends an open loop whose server does not keep up. The run has what was measured until then.
+var ErrBehind = errors.New("the server fell behind the rate")
+
 // Open runs the load in an open loop: requests are due at a fixed rate, whether
 // or not the server keeps up, and a latency counts from the moment its request
 // was due. A stall therefore shows in every request it held up, not only in the
-// ones under way (no coordinated omission).
+// ones under way (no coordinated omission). The run ends with ErrBehind when the server is so far behind
+// that its answers would not come within Grace.
 func (l *Load) Open(ctx context.Context, rate float64, d time.Duration) (Run, error) {
-	interval := time.Duration(float64(time.Second) / rate)
 	stop, err := sharpenTimers()
 	if err != nil {
 		return Run{}, err
 	}
 	defer stop()
+	return l.open(ctx, rate, d)
+}
+
+func (l *Load) open(ctx context.Context, rate float64, d time.Duration) (Run, error) {
+	interval := time.Duration(float64(time.Second) / rate)
 	var tickets atomic.Int64
-	return l.run(ctx, d, func(start time.Time) func() (time.Time, bool) {
+	var behind atomic.Bool
+	run, err := l.run(ctx, d, func(start time.Time) func() (time.Time, bool) {
 		return func() (time.Time, bool) {
 			after := time.Duration(tickets.Add(1)-1) * interval
 			if after >= d {
 				return time.Time{}, false
 			}
 			due := start.Add(after)
-			time.Sleep(time.Until(due))
-			return due, true
+			wait := time.Until(due)
+			if wait < -Grace/2 {
+				behind.Store(true)
+			}
+			time.Sleep(wait)
+			return due, !behind.Load()
 		}
 	})
+	if err == nil && behind.Load() {
+		err = ErrBehind
+	}
+	return run, err
 }
 
 // run sends from every connection for as long as next says; next returns when
@@ -119,31 +136,40 @@ func (l *Load) run(ctx context.Context, d time.Duration, schedule func(start tim
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	runs := make([]Run, len(conns))
-	for i := range runs {
-		runs[i].Latency = NewHistogram()
-	}
+	total := tally{Run: Run{Latency: NewHistogram()}}
 	start := time.Now()
 	next := schedule(start)
 	var wg sync.WaitGroup
-	for i, c := range conns {
+	for _, c := range conns {
 		if err := c.SetDeadline(start.Add(d + Grace)); err != nil {
 			return Run{}, fmt.Errorf("bench: %w", err)
 		}
 		wg.Go(func() {
-			if err := l.drive(ctx, c, next, &runs[i]); err != nil {
+			if err := l.drive(ctx, c, next, &total); err != nil {
 				cancel(err)
 			}
 		})
 	}
 	wg.Wait()
-	total := Run{Elapsed: time.Since(start), Latency: NewHistogram()}
-	for i := range runs {
-		total.Requests += runs[i].Requests
-		total.Units += runs[i].Units
-		total.Latency.Merge(runs[i].Latency)
+	total.Elapsed = time.Since(start)
+	return total.Run, context.Cause(ctx)
+}
+
+// tally is the run that all connections add to.
+type tally struct {
+	mu sync.Mutex
+	Run
+}
+
+func (t *tally) add(latency time.Duration, units int) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.Requests++
+	t.Units += int64(units)
+	if err := t.Latency.RecordValue(max(leastLatency, latency.Microseconds())); err != nil {
+		return fmt.Errorf("bench: latency: %w", err)
 	}
-	return total, context.Cause(ctx)
+	return nil
 }
 
 func (l *Load) dial() (conns []Client, err error) {
@@ -162,7 +188,7 @@ func (l *Load) dial() (conns []Client, err error) {
 }
 
 // drive is one connection's part of a run.
-func (l *Load) drive(ctx context.Context, c Client, next func() (time.Time, bool), r *Run) error {
+func (l *Load) drive(ctx context.Context, c Client, next func() (time.Time, bool), total *tally) error {
 	for ctx.Err() == nil {
 		from, ok := next()
 		if !ok {
@@ -172,15 +198,14 @@ func (l *Load) drive(ctx context.Context, c Client, next func() (time.Time, bool
 		if err != nil {
 			return err
 		}
-		if err := r.Latency.RecordValue(max(leastLatency, time.Since(from).Microseconds())); err != nil {
-			return fmt.Errorf("bench: latency: %w", err)
-		}
+		latency := time.Since(from)
 		units, err := l.Units(status, body)
 		if err != nil {
 			return err
 		}
-		r.Requests++
-		r.Units += int64(units)
+		if err := total.add(latency, units); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func (m *measurement) flood(ctx context.Context, n *nodes.Node, load generator.L
 	run, err := load.Open(ctx, plan.Times*m.before/bulkSize, plan.For)
 	cancel()
 	watcher.Wait()
-	if err != nil && !errors.Is(err, over) {
+	if err != nil && !errors.Is(err, over) && !errors.Is(err, generator.ErrBehind) { // the report shows how little was offered
 		return err
 	}
 	m.offered, m.goodput = float64(run.Requests*bulkSize)/plan.For.Seconds(), run.Rate()

@@ -98,15 +98,7 @@ func (b *Batch) write(space uint32, o *decision.Outcome, encoded []byte) {
 	copy(op.Value[1:], encoded)
 	copy(op.Value[1+len(encoded):], b.tail)
 	b.check(op.Finish())
-	b.addKeys(space, o)
-}
-
-// addKeys adds an interaction to the indexes.
-func (b *Batch) addKeys(space uint32, o *decision.Outcome) {
-	b.keys = append(b.keys, indexKey{kindCustomer, space, summaries.Hash(o.CustomerID), o.ID})
-	if o.ImportID != "" {
-		b.keys = append(b.keys, indexKey{kindImport, space, summaries.Hash(o.ImportID), o.ID})
-	}
+	b.keys = appendKeys(b.keys, space, o, false)
 }
 
 func (b *Batch) check(err error) {

@@ -103,6 +103,8 @@ func (s *Store) databaseOptions(mustExist bool) *pebble.Options {
 		Logger:        databaseLogger{s, s.opts.Logger},
 		EventListener: &pebble.EventListener{BackgroundError: s.backgroundError, DataCorruption: s.dataCorruption},
 	}
+	// Keys without values gain nothing from columns, which cost more to write. Both forms are read.
+	opts.Experimental.EnableColumnarBlocks = func() bool { return false }
 	for i := range opts.Levels {
 		level := &opts.Levels[i]
 		level.BlockSize = 32 << 10

@@ -112,7 +112,7 @@ func (b *Batch) Uncount(tenant uint32, customer string) {
 		start = done
 	}
 	for _, k := range b.keys { // of this entry: not on disk yet
-		if k == (indexKey{kindCustomer, t.space, hash, k.id}) && !k.id.Less(start) {
+		if k == (indexKey{kind: kindCustomer, space: t.space, hash: hash, id: k.id}) && !k.id.Less(start) {
 			t.uncount(k.id)
 		}
 	}

@@ -8,17 +8,41 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/summaries"
 )
 
 // indexKey is a key of the index by customer or by import, which has no values.
 type indexKey struct {
 	kind  byte
+	gone  bool // the key is to be deleted
 	space uint32
 	hash  uint64
 	id    decision.InteractionID
 }
 
-// compare orders keys as their bytes are ordered. Almost always the hashes differ.
+// appendKeys appends the keys that the indexes have of an interaction.
+func appendKeys(keys []indexKey, space uint32, o *decision.Outcome, gone bool) []indexKey {
+	keys = append(keys, indexKey{kindCustomer, gone, space, summaries.Hash(o.CustomerID), o.ID})
+	if o.ImportID != "" {
+		keys = append(keys, indexKey{kindImport, gone, space, summaries.Hash(o.ImportID), o.ID})
+	}
+	return keys
+}
+
+// addTo sets or deletes the key in a batch.
+func (k *indexKey) addTo(b *pebble.Batch) error {
+	var op *pebble.DeferredBatchOp
+	if k.gone {
+		op = b.DeleteDeferred(indexKeySize)
+	} else {
+		op = b.SetDeferred(indexKeySize, 0)
+	}
+	appendIndexKey(op.Key[:0], k.kind, k.space, k.hash, k.id)
+	return op.Finish()
+}
+
+// compare orders keys as their bytes are ordered, and a deletion after its key.
+// Almost always the hashes differ.
 func (k *indexKey) compare(o *indexKey) int {
 	if k.kind == o.kind && k.space == o.space && k.hash != o.hash {
 		if k.hash < o.hash {
@@ -26,7 +50,14 @@ func (k *indexKey) compare(o *indexKey) int {
 		}
 		return 1
 	}
-	return cmp.Or(cmp.Compare(k.kind, o.kind), cmp.Compare(k.space, o.space), cmp.Compare(k.id.Index, o.id.Index), cmp.Compare(k.id.Seq, o.id.Seq))
+	order := cmp.Or(cmp.Compare(k.kind, o.kind), cmp.Compare(k.space, o.space), cmp.Compare(k.id.Index, o.id.Index), cmp.Compare(k.id.Seq, o.id.Seq))
+	switch {
+	case order != 0 || k.gone == o.gone:
+		return order
+	case k.gone:
+		return 1
+	}
+	return -1
 }
 
 // index gathers keys until there are many. They lie anywhere in the database, and each search
@@ -39,13 +70,14 @@ type index struct {
 
 	mu       sync.Mutex
 	gathered []indexKey
+	dropped  []pebble.KeyRange // rows whose keys are gathered for deletion
 
 	writing sync.Mutex
 	written []indexKey // memory to gather in again; guarded by writing
 }
 
-// indexedTogether is how many keys are gathered: half a megabyte.
-const indexedTogether = 1 << 14
+// indexedTogether is how many keys are gathered: a megabyte.
+const indexedTogether = 1 << 15
 
 // add adds the keys of an entry, on the apply goroutine.
 func (x *index) add(keys []indexKey) {
@@ -59,26 +91,41 @@ func (x *index) add(keys []indexKey) {
 	}
 }
 
+// drop deletes rows together with their keys, with the next write. Only the rows say which keys
+// they have, so they must not go first.
+func (x *index) drop(rows pebble.KeyRange, keys []indexKey) error {
+	x.mu.Lock()
+	x.gathered, x.dropped = append(x.gathered, keys...), append(x.dropped, rows)
+	full := len(x.gathered) >= indexedTogether
+	x.mu.Unlock()
+	if full {
+		return x.write()
+	}
+	return nil
+}
+
 // write brings everything gathered so far into the database. An error is final for the store.
 func (x *index) write() error {
 	x.writing.Lock()
 	defer x.writing.Unlock()
 	x.mu.Lock()
-	keys := x.gathered
-	x.gathered = x.written[:0]
+	keys, dropped := x.gathered, x.dropped
+	x.gathered, x.dropped = x.written[:0], nil
 	x.mu.Unlock()
 	x.written = keys
-	if len(keys) == 0 {
+	if len(keys) == 0 && len(dropped) == 0 {
 		return nil
 	}
 	slices.SortFunc(keys, func(a, b indexKey) int { return a.compare(&b) })
 	b := x.db.NewBatchWithSize(len(keys) * (indexKeySize + 8))
 	defer b.Close()
 	for i := range keys {
-		k := &keys[i]
-		op := b.SetDeferred(indexKeySize, 0)
-		appendIndexKey(op.Key[:0], k.kind, k.space, k.hash, k.id)
-		if err := op.Finish(); err != nil {
+		if err := keys[i].addTo(b); err != nil {
+			return x.store.fail(err)
+		}
+	}
+	for _, rows := range dropped {
+		if err := b.DeleteRange(rows.Start, rows.End, nil); err != nil {
 			return x.store.fail(err)
 		}
 	}

@@ -114,7 +114,7 @@ func (b *Batch) Import(tenant uint32, key, value string) error {
 			err = readRow(value, id, &o)
 		}
 		if err == nil {
-			b.addKeys(t.space, &o)
+			b.keys = appendKeys(b.keys, t.space, &o, false)
 		} else if !errors.Is(err, errErased) {
 			return decision.Errorf(decision.KindBadRequest, "an interaction cannot be read: %v", err)
 		}

@@ -8,7 +8,6 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/praetor-engine/praetor/internal/decision"
-	"github.com/praetor-engine/praetor/internal/summaries"
 )
 
 // job is something that is dropped already, as far as readers can see, and still
@@ -142,6 +141,9 @@ func (w *sweeper) run() {
 }
 
 func (w *sweeper) do(j *job) error {
+	if j.kind == jobRows {
+		return w.dropRows(j)
+	}
 	if err := w.image.index.write(); err != nil {
 		return err
 	}
@@ -149,8 +151,6 @@ func (w *sweeper) do(j *job) error {
 	defer b.Close()
 	var err error
 	switch j.kind {
-	case jobRows:
-		err = w.dropRows(b, j)
 	case jobSpace:
 		for _, kind := range []byte{kindRow, kindCustomer, kindImport, kindState, kindAudit} {
 			start, end := spaceRange(kind, j.space)
@@ -212,16 +212,16 @@ func (w *sweeper) eraseRows(b *pebble.Batch, j *job, kind byte) error {
 }
 
 // deleteKeys deletes what the indexes have of an interaction.
-func deleteKeys(b *pebble.Batch, space uint32, o *decision.Outcome) error {
-	err := b.Delete(appendCustomerKey(nil, space, summaries.Hash(o.CustomerID), o.ID), nil)
-	if o.ImportID != "" {
-		err = errors.Join(err, b.Delete(appendIndexKey(nil, kindImport, space, summaries.Hash(o.ImportID), o.ID), nil))
+func deleteKeys(b *pebble.Batch, space uint32, o *decision.Outcome) (err error) {
+	for _, k := range appendKeys(nil, space, o, true) {
+		err = errors.Join(err, k.addTo(b))
 	}
 	return err
 }
 
 // dropRows reads a segment's rows for their customers and imports: those keys lie anywhere.
-func (w *sweeper) dropRows(b *pebble.Batch, j *job) error {
+func (w *sweeper) dropRows(j *job) error {
+	keys := make([]indexKey, 0, segmentRows)
 	start, end := appendRowKey(nil, j.space, j.from), appendRowKey(nil, j.space, after(j.to))
 	it, err := w.image.db.NewIter(&pebble.IterOptions{LowerBound: start, UpperBound: end})
 	if err != nil {
@@ -240,12 +240,10 @@ func (w *sweeper) dropRows(b *pebble.Batch, j *job) error {
 		if err != nil {
 			return fmt.Errorf("dropping interaction %s of space %d: %w", id, j.space, err)
 		}
-		if err := deleteKeys(b, j.space, &o); err != nil {
-			return err
-		}
+		keys = appendKeys(keys, j.space, &o, true)
 	}
 	if err := it.Error(); err != nil {
 		return err
 	}
-	return b.DeleteRange(start, end, nil)
+	return w.image.index.drop(pebble.KeyRange{Start: start, End: end}, keys)
 }

@@ -197,5 +197,7 @@ func load[T any](p *atomic.Pointer[[]T]) []T {
 }
 
 func byID[S, P any](cells []*Cell[S, P]) []*Cell[S, P] {
-	return slices.SortedFunc(slices.Values(cells), func(a, b *Cell[S, P]) int { return cmp.Compare(a.ID, b.ID) })
+	cells = slices.Clone(cells)
+	slices.SortFunc(cells, func(a, b *Cell[S, P]) int { return cmp.Compare(a.ID, b.ID) })
+	return cells
 }

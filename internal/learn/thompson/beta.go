@@ -7,7 +7,7 @@ import (
 )
 
 // posterior is the published belief about one arm's reward, Beta(alpha, beta).
-// It is immutable except for what is derived from it on demand.
+// Once published it is immutable, except for what is derived from it on demand.
 type posterior struct {
 	alpha, beta float64
 	given       float64 // as in arm

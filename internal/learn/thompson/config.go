@@ -45,7 +45,9 @@ func parseConfig(spec *learn.Spec, problems *decision.Problems) config {
 		maxArms:      int(o.Int("maxArms", arms.DefaultMax, 1, arms.LimitMax)),
 	}
 	bootstrap := o.Object("bootstrap")
-	for _, id := range bootstrap.Names() {
+	ids := bootstrap.Names()
+	c.bootstrap = make([]seed, 0, len(ids))
+	for _, id := range ids {
 		if id == "" {
 			o.Fail("bootstrap", "has an empty offer id")
 			continue

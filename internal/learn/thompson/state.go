@@ -3,6 +3,7 @@ package thompson
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn/arms"
@@ -20,18 +21,19 @@ import (
 const (
 	stateVersion = 1
 	minArmSize   = 1 + 8 + 8 + 1
+	usualArmSize = 32 // with a short id and a time
 )
 
 // AppendState appends the state's binary form.
 func (l *Learner) AppendState(dst []byte) []byte {
-	dst = append(dst, stateVersion)
+	dst = append(slices.Grow(dst, l.table.Len()*usualArmSize), stateVersion)
 	dst = wire.AppendUvarint(dst, l.ignored)
 	cells := l.table.Owned()
 	dst = wire.AppendUvarint(dst, uint64(len(cells)))
 	for _, c := range cells {
 		dst = wire.AppendString(dst, c.ID)
-		dst = wire.AppendFloat(dst, c.State.alpha)
-		dst = wire.AppendFloat(dst, c.State.beta)
+		dst = wire.AppendFloat(dst, c.State.belief.alpha)
+		dst = wire.AppendFloat(dst, c.State.belief.beta)
 		dst = wire.AppendVarint(dst, c.State.at)
 	}
 	return dst
@@ -83,7 +85,7 @@ type armJSON struct {
 func (l *Learner) StateJSON() (json.RawMessage, error) {
 	s := stateJSON{Arms: make(map[string]armJSON, l.table.Len()), IgnoredOutcomes: l.ignored}
 	for _, c := range l.table.Owned() {
-		a := armJSON{Alpha: c.State.alpha, Beta: c.State.beta}
+		a := armJSON{Alpha: c.State.belief.alpha, Beta: c.State.belief.beta}
 		if l.config.log2Discount != 0 { // else it only says which arms are idle
 			a.UpdatedAt = arms.FormatTime(c.State.at)
 		}

@@ -40,7 +40,19 @@ type arm struct {
 	given float64
 }
 
-type table = arms.Table[arm, posterior]
+// storedArm is an arm in the table. Its numbers are in memory once: in the posterior that is
+// published, or that will be next.
+type storedArm struct {
+	belief *posterior
+	at     int64
+}
+
+func (s *storedArm) arm() arm { return arm{s.belief.alpha, s.belief.beta, s.at, s.belief.given} }
+
+type (
+	table = arms.Table[storedArm, posterior]
+	cell  = arms.Cell[storedArm, posterior]
+)
 
 // Learner is the learned state of a model.
 type Learner struct {
@@ -104,9 +116,15 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 
 // newLearner makes a learner without arms.
 func newLearner(c config) *Learner {
-	t := new(table)
-	return &Learner{config: c, table: t, view: &view{table: t, prior: newPosterior(c.priorAlpha, c.priorBeta, 0)}}
+	t, prior := new(table), uniformPrior
+	if c.priorAlpha != prior.alpha || c.priorBeta != prior.beta {
+		prior = newPosterior(c.priorAlpha, c.priorBeta, 0)
+	}
+	return &Learner{config: c, table: t, view: &view{table: t, prior: prior}}
 }
+
+// uniformPrior is the default, which models share.
+var uniformPrior = newPosterior(1, 1, 0)
 
 // start seeds the bootstrap offers that have no arm and shows all arms.
 func (l *Learner) start() {
@@ -117,18 +135,27 @@ func (l *Learner) start() {
 			c = l.add(s.offerID, arm{alpha: alpha, beta: beta})
 		}
 		if c != nil && l.config.log2Discount == 0 {
-			c.State.given = s.weight
+			c.State.belief.given = s.weight // nothing is published yet
 		}
 	}
 	l.config.bootstrap = nil // the arms have it
 	l.Publish()
 }
 
-func (l *Learner) add(offerID string, a arm) *arms.Cell[arm, posterior] {
+func (l *Learner) add(offerID string, a arm) *cell {
 	c := l.table.Add(offerID)
-	c.State = a
-	l.table.Touch(c)
+	l.set(c, a)
 	return c
+}
+
+// set changes an arm, and never a posterior that is published.
+func (l *Learner) set(c *cell, a arm) {
+	if c.State.belief == c.Load() {
+		c.State.belief = new(posterior)
+	}
+	*c.State.belief = posterior{alpha: a.alpha, beta: a.beta, given: a.given}
+	c.State.at = a.at
+	l.table.Touch(c)
 }
 
 // Observe learns from an outcome that names its offer. Beyond config.maxArms the arms
@@ -140,21 +167,22 @@ func (l *Learner) Observe(ex *learn.Example) {
 	c := l.table.Find(ex.OfferID)
 	if c == nil {
 		if l.table.Len() >= l.config.maxArms {
-			l.table = l.table.WithRoom(func(a *arm) int64 { return a.at })
+			l.table = l.table.WithRoom(func(a *storedArm) int64 { return a.at })
 			next := *l.view
 			next.table = l.table
 			l.view = &next
+			l.Publish() // so that set knows the posteriors that readers of the old table have
 		}
-		c = l.table.Add(ex.OfferID)
-		c.State = arm{alpha: l.config.priorAlpha, beta: l.config.priorBeta}
+		c = l.add(ex.OfferID, arm{alpha: l.config.priorAlpha, beta: l.config.priorBeta})
 	}
-	weight := l.fade(&c.State, ex.At, ex.Weight)
+	a := c.State.arm()
+	weight := l.fade(&a, ex.At, ex.Weight)
 	if ex.Positive {
-		c.State.alpha = bounded(c.State.alpha + weight)
+		a.alpha = bounded(a.alpha + weight)
 	} else {
-		c.State.beta = bounded(c.State.beta + weight)
+		a.beta = bounded(a.beta + weight)
 	}
-	l.table.Touch(c)
+	l.set(c, a)
 }
 
 // Unlearn implements learn.Unlearner.
@@ -163,13 +191,14 @@ func (l *Learner) Unlearn(ex *learn.Example) {
 	if c == nil {
 		return
 	}
-	weight := l.fade(&c.State, ex.At, ex.Weight)
+	a := c.State.arm()
+	weight := l.fade(&a, ex.At, ex.Weight)
 	if ex.Positive {
-		c.State.alpha = max(c.State.alpha-weight, l.config.priorAlpha)
+		a.alpha = max(a.alpha-weight, l.config.priorAlpha)
 	} else {
-		c.State.beta = max(c.State.beta-weight, l.config.priorBeta)
+		a.beta = max(a.beta-weight, l.config.priorBeta)
 	}
-	l.table.Touch(c)
+	l.set(c, a)
 }
 
 // fade brings the arm and the weight of an outcome of the time at to the later
@@ -205,16 +234,15 @@ func (l *Learner) ResetArm(offerID string, rate, mass float64) {
 		if offerID == "" || !(mass > 0) || l.table.Len() >= l.config.maxArms {
 			return
 		}
-		c = l.table.Add(offerID)
+		c = l.add(offerID, arm{})
 	}
 	alpha, beta := l.config.shapes(rate, mass)
-	c.State = arm{alpha: alpha, beta: beta, given: c.State.given}
-	l.table.Touch(c)
+	l.set(c, arm{alpha: alpha, beta: beta, given: c.State.belief.given})
 }
 
 // Publish makes everything observed visible in the view it returns, which is the
 // same one until arms make room. Cost: O(arms that changed).
 func (l *Learner) Publish() learn.View {
-	l.table.Publish(func(a *arm) *posterior { return newPosterior(a.alpha, a.beta, a.given) })
+	l.table.Publish(func(a *storedArm) *posterior { return a.belief })
 	return l.view
 }

@@ -74,7 +74,7 @@ func (l *Learner) armOf(offerID string) arm {
 	if c == nil {
 		return arm{}
 	}
-	return c.State
+	return c.State.arm()
 }
 
 func TestObserve(t *testing.T) {
@@ -102,7 +102,7 @@ func TestArmsAreBounded(t *testing.T) {
 	}
 	l.ResetArm("d", 0.5, 10)
 	v := l.Publish().(learn.ArmView)
-	if got, want := fmt.Sprint(v.Arms(), l.table.Find("a").State.alpha), "[a c] 4"; got != want {
+	if got, want := fmt.Sprint(v.Arms(), l.table.Find("a").State.belief.alpha), "[a c] 4"; got != want {
 		t.Errorf("arms and α of a %s, want %s", got, want)
 	}
 	if got := before.ScoreArms([]string{"a", "b"}, rand.New(rand.NewPCG(1, 1)), nil); len(got) != 2 {
@@ -327,5 +327,31 @@ func TestDrawEnds(t *testing.T) {
 		p := newPosterior(1, shape, 0)
 		p.draw(rng)
 		p.derive()
+	}
+}
+
+func TestAViewChangesOnlyAtPublish(t *testing.T) {
+	l, err := New(specOf(`{"maxArms":2}`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := int64(0)
+	succeed := func(offers ...string) {
+		for _, id := range offers {
+			at++
+			l.Observe(&learn.Example{OfferID: id, At: at, Positive: true, Weight: 1})
+		}
+	}
+	succeed("a", "b")
+	for _, offers := range [][]string{{"b", "b"}, {"c", "b", "b"}} { // c takes the place of a
+		v := l.Publish().(learn.BeliefView)
+		want := v.Belief("b").Alpha
+		succeed(offers...)
+		if got := v.Belief("b").Alpha; got != want {
+			t.Errorf("%v, not published: got α %v, want %v", offers, got, want)
+		}
+		if got := l.Publish().(learn.BeliefView).Belief("b").Alpha; got != want+2 {
+			t.Errorf("%v, published: got α %v, want %v", offers, got, want+2)
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/intern"
 	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
@@ -32,7 +33,7 @@ func ReadObject(raw json.RawMessage, path string, problems *decision.Problems) O
 	return o
 }
 
-// member is a key of an object. Its value shares memory with the object's JSON.
+// member is a key of an object. Its name and value share memory with the object's JSON.
 type member struct {
 	name  string
 	value json.RawMessage
@@ -45,9 +46,11 @@ func membersOf(raw json.RawMessage) (members []member, ok bool) {
 	case raw[0] == '{' && jsontext.Check(raw) == nil:
 		var c jsontext.Cursor
 		c.Reset(raw)
+		found := make([]member, 0, 16) // on the stack
 		for c.Open(); c.More(); {
-			members = append(members, member{strings.Clone(c.Text()), c.Skip()})
+			found = append(found, member{c.Text(), c.Skip()})
 		}
+		members = append(members, found...)
 	default: // encoding/json is slower, and reads more: null, deeper trees, broken UTF-8
 		var all map[string]json.RawMessage
 		if json.Unmarshal(raw, &all) != nil {
@@ -105,7 +108,7 @@ func (o Object) Keys() []string {
 func (o Object) Names() (names []string) {
 	names = slices.Grow(names, len(o.members))
 	for _, m := range o.members {
-		names = append(names, m.name)
+		names = append(names, intern.Clone(m.name))
 	}
 	return names
 }

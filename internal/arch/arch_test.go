@@ -45,7 +45,7 @@ var may = map[string][]string{
 	"internal/evidence":    {"internal/decision", "internal/learn", "internal/learn/arms", "internal/learn/encode", "internal/wire"},
 	"internal/experiment":  {"internal/decision", "internal/learn", "internal/learn/encode", "internal/wire"},
 	"internal/evolve":      {"internal/decision", "internal/learn/encode"},
-	"internal/audit":       {"internal/decision", "internal/stored", "internal/wire"},
+	"internal/audit":       {"internal/decision", "internal/jsontext", "internal/stored", "internal/wire"},
 	"internal/event":       {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/wire"},
 	"internal/idempotency": {"internal/decision", "internal/stored", "internal/wire"},
 	"internal/decisionlog": {"internal/parquetcheck", "internal/durable", "internal/decision", "internal/jsontext"},

@@ -2,17 +2,17 @@ package audit
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
 var null = json.RawMessage("null")
@@ -23,60 +23,85 @@ func Canonical(raw json.RawMessage) (json.RawMessage, error) {
 	if len(raw) == 0 {
 		return null, nil
 	}
+	var err error
+	if jsontext.Check(raw) != nil {
+		if raw, err = rewritten(raw); err != nil {
+			return nil, fmt.Errorf("audit: canonical JSON: %w", err)
+		}
+	}
+	var c jsontext.Cursor
+	c.Reset(raw)
+	return appendValue(make([]byte, 0, len(raw)), &c)
+}
+
+// rewritten makes JSON safe for a cursor. encoding/json is slower, and reads more: deeper
+// trees, broken UTF-8.
+func rewritten(raw []byte) ([]byte, error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.UseNumber()
 	var v any
 	if err := d.Decode(&v); err != nil {
-		return nil, fmt.Errorf("audit: canonical JSON: %w", err)
+		return nil, err
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return nil, fmt.Errorf("audit: canonical JSON: got more than one value")
+		return nil, fmt.Errorf("got more than one value")
 	}
-	out, err := appendValue(nil, v)
-	if err != nil {
-		return nil, fmt.Errorf("audit: canonical JSON: %w", err)
-	}
-	return out, nil
+	return json.Marshal(v)
 }
 
-func appendValue(dst []byte, v any) ([]byte, error) {
-	var err error
-	switch v := v.(type) {
-	case nil:
-		return append(dst, "null"...), nil
-	case bool:
-		return strconv.AppendBool(dst, v), nil
-	case string:
-		return appendString(dst, v), nil
-	case json.Number:
-		n, err := v.Float64()
-		f := decision.Field{Kind: decision.Number, Num: n}
-		return f.AppendCategory(dst), err
-	case []any:
+func appendValue(dst []byte, c *jsontext.Cursor) (_ []byte, err error) {
+	switch c.Kind() {
+	case 'n', 't', 'f':
+		return append(dst, c.Skip()...), nil
+	case '"':
+		return appendString(dst, c.Text()), nil
+	case '{':
+		return appendObject(dst, c)
+	case '[':
 		dst = append(dst, '[')
-		for i, item := range v {
+		c.Open()
+		for i := 0; c.More(); i++ {
 			if i > 0 {
 				dst = append(dst, ',')
 			}
-			if dst, err = appendValue(dst, item); err != nil {
+			if dst, err = appendValue(dst, c); err != nil {
 				return nil, err
 			}
 		}
 		return append(dst, ']'), nil
-	case map[string]any:
-		dst = append(dst, '{')
-		for i, name := range slices.SortedFunc(maps.Keys(v), compareUTF16) {
-			if i > 0 {
-				dst = append(dst, ',')
-			}
-			dst = append(appendString(dst, name), ':')
-			if dst, err = appendValue(dst, v[name]); err != nil {
-				return nil, err
-			}
-		}
-		return append(dst, '}'), nil
 	}
-	return nil, fmt.Errorf("got a %T", v) // encoding/json makes nothing else
+	start := c.Offset()
+	n, ok := c.Number()
+	if !ok {
+		return nil, fmt.Errorf("audit: canonical JSON: the number %.40s is out of range", c.Since(start))
+	}
+	f := decision.Field{Kind: decision.Number, Num: n}
+	return f.AppendCategory(dst), nil
+}
+
+// appendObject sorts the members. Of names that are repeated the last one counts.
+func appendObject(dst []byte, c *jsontext.Cursor) (_ []byte, err error) {
+	type member struct {
+		name   string
+		offset int // of its value
+	}
+	members := make([]member, 0, 16) // on the stack
+	for c.Open(); c.More(); c.Skip() {
+		members = append(members, member{c.Text(), c.Offset()})
+	}
+	defer c.Seek(c.Offset())
+	slices.SortFunc(members, func(a, b member) int { return cmp.Or(compareUTF16(a.name, b.name), b.offset-a.offset) })
+	dst = append(dst, '{')
+	for i, m := range slices.CompactFunc(members, func(a, b member) bool { return a.name == b.name }) {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		c.Seek(m.offset)
+		if dst, err = appendValue(append(appendString(dst, m.name), ':'), c); err != nil {
+			return nil, err
+		}
+	}
+	return append(dst, '}'), nil
 }
 
 func compareUTF16(a, b string) int {

@@ -5,7 +5,9 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"slices"
 
+	"github.com/praetor-engine/praetor/internal/jsontext"
 	"github.com/praetor-engine/praetor/internal/stored"
 )
 
@@ -36,12 +38,26 @@ func Changes(before, after View, details map[string]stored.Member) (was, is json
 	}
 	was, is = json.RawMessage("null"), json.RawMessage("null")
 	if before.Entity != nil {
-		was, _ = json.Marshal(b) // made of valid JSON
+		was = objectOf(b)
 	}
 	if after.Entity != nil || len(details) > 0 {
-		is, _ = json.Marshal(a)
+		is = objectOf(a)
 	}
 	return was, is
+}
+
+// objectOf is json.Marshal for members in their stored form, which need no second check.
+func objectOf(members map[string]json.RawMessage) json.RawMessage {
+	names, size := make([]string, 0, len(members)), len("{}")
+	for name, value := range members {
+		names, size = append(names, name), size+len(`"":,`)+len(name)+len(value)
+	}
+	slices.Sort(names)
+	form := append(make([]byte, 0, size), '{')
+	for _, name := range names {
+		form = append(jsontext.AppendKey(form, name), members[name]...)
+	}
+	return append(form, '}')
 }
 
 // differing puts the members of a view that the other has not into to.

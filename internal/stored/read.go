@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 
 	"github.com/praetor-engine/praetor/internal/intern"
 	"github.com/praetor-engine/praetor/internal/jsontext"
@@ -42,9 +43,28 @@ func (d *decoder) value(v reflect.Value) error {
 	case !p.leaf && v.Kind() == reflect.Pointer && next != 'n':
 		return d.value(allocated(v))
 	default:
-		return json.Unmarshal(d.Skip(), v.Addr().Interface())
+		return readLeaf(d.Skip(), v, p)
 	}
 	return nil
+}
+
+// readLeaf is json.Unmarshal, with short ways for counts and for what reads itself, such as times.
+func readLeaf(raw []byte, v reflect.Value, p *plan) error {
+	to := v.Addr().Interface()
+	if u, ok := to.(json.Unmarshaler); ok {
+		return u.UnmarshalJSON(raw)
+	}
+	if p.number && v.Kind() != reflect.Bool {
+		if n, err := strconv.ParseUint(string(raw), 10, 31); err == nil { // fits all kinds
+			if v.CanInt() {
+				v.SetInt(int64(n))
+			} else {
+				v.SetUint(n)
+			}
+			return nil
+		}
+	}
+	return json.Unmarshal(raw, to)
 }
 
 func (d *decoder) raw() []byte {

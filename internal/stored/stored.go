@@ -59,17 +59,19 @@ func Members(v any) (map[string]Member, error) {
 	if !s.IsValid() {
 		return nil, nil
 	}
-	all := map[string]Member{}
-	for _, f := range planOf(s.Type()).fields {
+	fields := planOf(s.Type()).fields
+	all := make(map[string]Member, len(fields))
+	var e encoder
+	for _, f := range fields {
 		value, err := s.FieldByIndexErr(f.index)
 		if err != nil {
 			continue // of an embedded struct that is not there
 		}
-		var e encoder
+		start := len(e.form)
 		if err := e.value(value); err != nil {
 			return nil, err
 		}
-		all[f.name] = Member{e.form, !value.IsZero()}
+		all[f.name] = Member{slices.Clip(e.form[start:]), !value.IsZero()}
 	}
 	return all, nil
 }
@@ -226,6 +228,9 @@ func (e *encoder) value(v reflect.Value) error {
 // itself.
 func (e *encoder) leaf(v reflect.Value, p *plan) error {
 	switch {
+	case v.Kind() == reflect.Pointer && v.IsNil():
+		e.text("null")
+		return nil
 	case p.number && v.CanInt():
 		e.form = strconv.AppendInt(e.form, v.Int(), 10)
 		return nil

@@ -20,8 +20,8 @@ KILLS, BATCH = 8, 500
 class Node:
     """A node with a demo tenant, started again after each kill."""
 
-    def __init__(self, binary: str, work: pathlib.Path):
-        self.command = [binary, "serve", "--dev", "--listen", "127.0.0.1:0", "--data", work / "data", "--lake", work / "lake", "--lake-every", "1s"]
+    def __init__(self, binary: str, work: pathlib.Path, *flags: str):
+        self.command = [binary, "serve", "--dev", "--listen", "127.0.0.1:0", "--data", work / "data", "--lake", work / "lake", "--lake-every", "1s", *flags]
         self.start()
 
     def start(self) -> None:

@@ -53,8 +53,8 @@ func TestEvolutionOverHTTP(t *testing.T) {
 
 	logistic := a.create(fmt.Sprintf(logisticBody, "l"))
 	e := a.must(503, post, "/api/v1/algorithm-models/"+logistic+"/upgrade", a.editor, "{}").failure(t)
-	if !strings.Contains(e.Message, "ML_WORKER_URL") {
-		t.Errorf("without a worker: %s, want it to say what to set", e.Message)
+	if !strings.Contains(e.Message, "ML_WORKER_URL") || e.Reason != "not_configured" {
+		t.Errorf("without a worker: %+v, want not_configured and what to set", e)
 	}
 	bandit := a.create(fmt.Sprintf(banditBody, "b"))
 	a.must(400, post, "/api/v1/algorithm-models/"+bandit+"/upgrade", a.editor, "{}")

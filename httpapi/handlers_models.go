@@ -109,7 +109,11 @@ func (s *Server) deleteModelByQuery(rq *request) error {
 	return s.removeModel(rq, rq.modelID(id))
 }
 
-func (s *Server) deleteModel(rq *request) error { return s.removeModel(rq, rq.param()) }
+func (s *Server) deleteModel(rq *request) error {
+	id := rq.param()
+	rq.about = rq.aboutAsSent // for the fingerprint: in a repeated request, the key has no id any more
+	return s.removeModel(rq, id)
+}
 
 func (s *Server) removeModel(rq *request, id string) error {
 	force, err := rq.flag("force", false)

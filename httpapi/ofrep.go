@@ -78,6 +78,9 @@ func (s *Server) evaluateFlag(rq *request) error {
 		}
 	}
 	if id == "" {
+		id = s.archivedNamed(rq, key)
+	}
+	if id == "" {
 		return errNoFlag(key)
 	}
 	return s.evaluateOptimization(rq, id)
@@ -235,6 +238,8 @@ func (s *Server) evaluateFlags(rq *request) error {
 	for i, key := range keys {
 		if id, ok := s.optimizationOf(rq, key); ok {
 			flags[i] = s.serveFlag(rq, id)
+		} else if id == "" && s.archivedNamed(rq, key) != "" {
+			flags[i].disabled = true
 		} else {
 			flags[i].err = errNoFlag(key)
 		}
@@ -296,6 +301,20 @@ func (s *Server) optimizationOf(rq *request, key string) (id string, ok bool) {
 		key = named[0]
 	}
 	return key, rq.principal.Scope.HasOptimization(key)
+}
+
+// archivedNamed returns the id of an archived optimization that has the name and that the
+// request's key may see, "" for none.
+func (s *Server) archivedNamed(rq *request, name string) string {
+	if rq.keyless || name == "" {
+		return ""
+	}
+	for _, id := range s.engine.Optimizations.Archived(rq.tenant(), name) {
+		if rq.principal.Scope.HasOptimization(id) {
+			return id
+		}
+	}
+	return ""
 }
 
 func errNoFlag(key string) error {

@@ -194,3 +194,27 @@ func TestFlagsInBulk(t *testing.T) {
 	a.flag(200, "", second.ID, visitor)
 	a.flag(401, "", first.ID, visitor)
 }
+
+func TestArchivedFlagByName(t *testing.T) {
+	a := startAPI(t)
+	const visitor = `{"targetingKey":"v","offers":["o1"]}`
+	body := strings.Replace(fmt.Sprintf(pageBody, "mab", 0), "Signup page", "Bandit", 1)
+	older, newer := a.optimization(body), a.optimization(body)
+	a.must(200, patch, "/api/v2/optimizations/"+newer.ID, a.editor, `{"status":"archived"}`)
+	if f := a.flag(200, a.service, "Bandit", visitor); f.Metadata.OptimizationID != older.ID {
+		t.Errorf("got %+v, want the one that is not archived", f)
+	}
+	a.must(200, patch, "/api/v2/optimizations/"+older.ID, a.editor, `{"status":"archived"}`)
+	if f := a.flag(200, a.service, "Bandit", visitor); f.Reason != "DISABLED" {
+		t.Errorf("got %+v, want it disabled", f)
+	}
+	if r := a.must(200, post, "/ofrep/v1/evaluate/flags", a.service, `{"context":{"targetingKey":"v","flags":["Bandit"]}}`); !strings.Contains(string(r.body), "DISABLED") {
+		t.Errorf("in bulk: got %s, want it disabled", r.body)
+	}
+	id := a.create(fmt.Sprintf(banditBody, "b"))
+	a.stand(id, "challenger")
+	a.stand(id, "champion")
+	if f := a.flag(200, a.service, "Bandit", visitor); f.Metadata.ModelID != id {
+		t.Errorf("got %+v, want the family of that name", f)
+	}
+}

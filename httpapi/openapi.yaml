@@ -824,7 +824,7 @@ paths:
         The ladder is scorecard, bayesian, logistic_regression, gradient_boosted. The new model has the key `{key}-{type}` (with `-2` and so
         on where that is taken) and the predictors, target, family and learningConfig of the old one, which stays as it is. It is a
         draft that has learned nothing. The top of the ladder and types that are not on it: 400. To gradient_boosted the ML worker must
-        answer, else 503.
+        answer, else 503. Without `ML_WORKER_URL` the reason is `not_configured`: a repetition does not help.
       parameters:
         - {$ref: "#/components/parameters/ModelID"}
         - {$ref: "#/components/parameters/Tenant"}

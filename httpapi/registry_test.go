@@ -320,3 +320,15 @@ func (a *realServer) wantOneChampion(family, want string) {
 		a.t.Errorf("the champions are %v, the family names %v, want %q", champions, named, want)
 	}
 }
+
+func TestDeleteByKeyIsRepeated(t *testing.T) {
+	a := startAPI(t)
+	const path, once = "/api/v1/algorithm-models/b", "Idempotency-Key: d1"
+	a.create(fmt.Sprintf(banditBody, "b"))
+	a.must(204, remove, path, a.admin, "", once)
+	a.must(204, remove, path, a.admin, "", once)
+	a.must(409, remove, path+"2", a.admin, "", once)
+	a.create(fmt.Sprintf(banditBody, "b")) // a late repetition leaves a new model with the key alone
+	a.must(204, remove, path, a.admin, "", once)
+	a.must(200, get, path, a.admin, "")
+}

@@ -32,7 +32,8 @@ type request struct {
 	conn           net.Conn    // for the deadlines of streams only
 	id             string
 	principal      core.Principal
-	about          string // the parameter of the path
+	about          string // the parameter of the path; of a model, its id
+	aboutAsSent    string // the same, before a model's key became its id
 	query          fasthttp.Args
 	body           []byte
 	stream         bodyReader // the body, where the route streams it
@@ -95,6 +96,7 @@ func (rq *request) begin(s *Server, rt *route, ctx *fasthttp.RequestCtx, param s
 	at = len(rq.mem)
 	rq.mem = appendUnescaped(rq.mem, param)
 	rq.about = alias(rq.mem[at:])
+	rq.aboutAsSent = rq.about
 	rq.query.Reset()
 	if q := ctx.URI().QueryString(); len(q) > 0 {
 		rq.query.ParseBytes(q)

@@ -18,7 +18,7 @@ const maxWords = 300
 
 func notConfigured(op string) error {
 	return &decision.Error{
-		Kind: decision.KindUnavailable, Op: op,
+		Kind: decision.KindUnavailable, Op: op, Reason: "not_configured",
 		Msg: "ML_WORKER_URL is not set; training gradient_boosted needs the ML worker",
 	}
 }

@@ -93,18 +93,27 @@ func (s *Optimizations) PageReward(tenant, id, token string, value float64, now 
 // Live returns the ids of a tenant's optimizations that are not archived, newest first.
 // With a name it returns those that have it.
 func (s *Optimizations) Live(tenant, name string) []string {
-	var live []*machine.OptimizationDetail
+	return s.named(tenant, name, false)
+}
+
+// Archived is Live for the archived optimizations.
+func (s *Optimizations) Archived(tenant, name string) []string {
+	return s.named(tenant, name, true)
+}
+
+func (s *Optimizations) named(tenant, name string, archived bool) []string {
+	var found []*machine.OptimizationDetail
 	for _, rt := range s.Machine.Directory.Optimizations() {
 		if rt.TenantID != tenant {
 			continue
 		}
-		if o := rt.Record(); o.Status != optimization.Archived && (name == "" || o.Name == name) {
-			live = append(live, o)
+		if o := rt.Record(); (o.Status == optimization.Archived) == archived && (name == "" || o.Name == name) {
+			found = append(found, o)
 		}
 	}
-	slices.SortFunc(live, func(a, b *machine.OptimizationDetail) int { return cmp.Compare(b.Sequence, a.Sequence) })
-	ids := make([]string, len(live))
-	for i, o := range live {
+	slices.SortFunc(found, func(a, b *machine.OptimizationDetail) int { return cmp.Compare(b.Sequence, a.Sequence) })
+	ids := make([]string, len(found))
+	for i, o := range found {
 		ids[i] = o.ID
 	}
 	return ids

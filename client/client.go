@@ -233,6 +233,7 @@ func (c *conn) do(ctx context.Context, r call, opts []Option, out any) error {
 			return fmt.Errorf("client: %s %s: %w", r.method, r.path, err)
 		}
 	}
+	r.keyed = r.keyed || !r.once && isKeyedOutcome(r.path, body)
 	if !r.safe && !r.keyed && !r.once && r.idempotencyKey == "" && c.cfg.MaxRetries > 0 {
 		r.idempotencyKey = rand.Text()
 	}

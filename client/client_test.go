@@ -913,3 +913,26 @@ func TestConnectionsAreKept(t *testing.T) {
 	}
 	equal(t, len(remote), 1)
 }
+
+// A random key in the body would contradict the caller's, or replace it.
+func TestOutcomesUnderTheCallersKey(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		if key := r.Header.Get("Idempotency-Key"); key != "own" || strings.Contains(string(body), "idempotencyKey") {
+			t.Errorf("%s: got the key %q and %s, want the caller's key alone", r.URL.Path, key, body)
+		}
+	}))
+	defer node.Close()
+	c, err := New(DefaultConfig(node.URL, "prk_test"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	o := api.Outcome{CustomerID: "C7", Outcome: "accept"}
+	if _, err := c.Respond(t.Context(), o, IdempotencyKey("own")); err != nil {
+		t.Error(err)
+	}
+	if _, err := c.RespondBulk(t.Context(), []api.Outcome{o}, IdempotencyKey("own")); err != nil {
+		t.Error(err)
+	}
+}

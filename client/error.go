@@ -50,7 +50,7 @@ func (e *Error) Error() string {
 func (e *Error) temporary() bool {
 	switch e.Status {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		return true
+		return e.Reason != "not_configured"
 	}
 	return false
 }

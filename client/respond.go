@@ -17,7 +17,9 @@ const respondPath = "/api/v1/respond"
 // durable and the models that learn from it have learned.
 func (c *Client) Respond(ctx context.Context, o api.Outcome, opts ...Option) (api.Recorded, error) {
 	var out api.Recorded
-	c.key(&o.IdempotencyKey)
+	if !hasKey(opts) {
+		c.key(&o.IdempotencyKey)
+	}
 	err := c.do(ctx, call{method: http.MethodPost, path: respondPath, body: o, keyed: o.IdempotencyKey != "", once: true}, opts, &out)
 	return out, err
 }
@@ -25,7 +27,10 @@ func (c *Client) Respond(ctx context.Context, o api.Outcome, opts ...Option) (ap
 // RespondBulk records 1 to 1000 outcomes in their order, each by itself: what failed is
 // in the result's errors, also when all of them did.
 func (c *Client) RespondBulk(ctx context.Context, outcomes []api.Outcome, opts ...Option) (api.BulkRecorded, error) {
-	outcomes, keyed := withKeys(c, outcomes, func(o *api.Outcome) *string { return &o.IdempotencyKey })
+	keyed := hasKey(opts) // the engine derives the outcomes' keys from it
+	if !keyed {
+		outcomes, keyed = withKeys(c, outcomes, func(o *api.Outcome) *string { return &o.IdempotencyKey })
+	}
 	body := struct {
 		Outcomes []api.Outcome `json:"outcomes"`
 	}{outcomes}
@@ -43,6 +48,28 @@ func (c *Client) RespondBulk(ctx context.Context, outcomes []api.Outcome, opts .
 // Interactions returns a page of the recorded outcomes.
 func (c *Client) Interactions(ctx context.Context, lo ListOptions, opts ...Option) (api.Page[api.Interaction], error) {
 	return readable[api.Interaction]{c.conn, "/api/v1/interaction-history"}.List(ctx, lo, opts...)
+}
+
+// hasKey reports whether the caller gave the option IdempotencyKey.
+func hasKey(opts []Option) bool {
+	if len(opts) == 0 {
+		return false // without an allocation
+	}
+	var r call
+	for _, opt := range opts {
+		opt(&r)
+	}
+	return r.idempotencyKey != ""
+}
+
+// isKeyedOutcome reports whether a request is one outcome with its own idempotency key.
+// The engine refuses another key in the header then.
+func isKeyedOutcome(path string, body []byte) bool {
+	if path != respondPath && path != "/api/v1/capture" {
+		return false
+	}
+	var o struct{ IdempotencyKey string }
+	return json.Unmarshal(body, &o) == nil && o.IdempotencyKey != ""
 }
 
 // key gives a write its idempotency key, unless it has one or is not to be repeated.

@@ -49,7 +49,7 @@ class ApiError(PraetorError):
     @property
     def temporary(self) -> bool:
         """Whether the same request may succeed later."""
-        return self.status in (429, 502, 503, 504)
+        return self.status in (429, 502, 503, 504) and self.reason != "not_configured"
 
 
 class NotPortable(PraetorError):

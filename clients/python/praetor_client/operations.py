@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote
 from uuid import uuid4
 
 from . import portable
-from .errors import ModelDiffers, PraetorError
+from .errors import ApiError, ModelDiffers, PraetorError
 from .session import Pause, Session, Steps
 from .types import Decision, Score, Variant
-from .values import OFFER, chunks, labels, plain, rows, without_offers
+from .values import OFFER, chunks, content, ids, labels, plain, rows, without_offers
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -40,7 +41,8 @@ def _given(**members: Any) -> JSON:
 
 def request(session: Session, /, method: str, path: str, body: Any = None, query: Attributes | None = None) -> Steps[Any]:
     """Calls any route of the API, such as request("GET", "/api/v1/alerts")."""
-    return (yield from session.call(method, path, plain(body), query))
+    keyed = path in ("/api/v1/respond", "/api/v1/capture") and isinstance(body, Mapping) and bool(body.get("idempotencyKey"))
+    return (yield from session.call(method, path, plain(body), query, outcomes=keyed))
 
 
 # Decisions
@@ -215,7 +217,7 @@ def score_frame(session: Session, /, model: str, frame: pd.DataFrame, *, offer: 
         results += answer["results"]
     columns = ["score", "confidence", "rawScore", "rawMargin", "expected", "degraded"]
     scores = pd.DataFrame(results, index=frame.index, columns=["index", *columns]).drop(columns="index")
-    return scores[["score"]].astype(float).join(scores.drop(columns="score").dropna(axis="columns", how="all"))
+    return scores[[c for c in columns if c == "score" or scores[c].notna().any()]].astype({"score": float})
 
 
 # Outcomes of a table
@@ -236,9 +238,11 @@ def record(
     """Records a row as an outcome: "accept" where `target` is `positive`, else "dismiss".
 
     customer names the column of customers; without it each row is one. offer names
-    that of offers, as in score_frame. Other columns are attributes. With `model`, that model's family alone learns. The
-    same `key` again counts nothing twice; it also names the import, so that it can
-    be undone. Returns how many were new.
+    that of offers, as in score_frame. Other columns are attributes. With `model`, that model's family alone learns.
+
+    key names the import, for undo_import. A second run sends only the rows that the
+    history does not have. If the API key may not read the history, the idempotency keys
+    alone prevent duplicates, for 24 hours at most. Returns how many rows were new.
     """
     prefix = key or uuid4().hex
     success = labels(frame, target, positive)
@@ -247,22 +251,67 @@ def record(
 
     def outcomes() -> Iterator[JSON]:
         attributes, offers = without_offers(frame.drop(columns=[target] + ([customer] if customer else [])), offer)
-        customers = frame[customer] if customer else (f"{prefix}-{n}" for n in range(len(frame)))
+        customers = ids(frame[customer]) if customer else (f"{prefix}-{n}" for n in range(len(frame)))
         for n, (row, accepted, who, shown) in enumerate(zip(rows(attributes), success, customers, offers)):
             outcome = "accept" if accepted else "dismiss"
             yield _given(
-                customerId=str(who), offerId=shown, outcome=outcome, attributes=row, modelId=model,
+                customerId=who, offerId=shown, outcome=outcome, attributes=row, modelId=model,
                 idempotencyKey=f"{prefix}-{n}", importId=prefix,
             )  # fmt: skip
 
-    new = done = 0
-    for chunk in chunks(outcomes(), OUTCOMES_OF_A_REQUEST):
+    recorded = (yield from _recorded(session, key)) if key else Counter[int]()
+    skipped = set()
+    if recorded:
+        model_id = (yield from session.call("GET", _model(model)))["id"] if model else None
+        for outcome in outcomes():
+            if recorded[same := content(outcome | {"modelId": model_id})]:
+                recorded[same] -= 1
+                skipped.add(outcome["idempotencyKey"])
+        if recorded.total():
+            raise PraetorError(f"the import {key} has {recorded.total()} rows of another table or model; choose another key, or undo it")
+
+    new = 0
+    for chunk in chunks((o for o in outcomes() if o["idempotencyKey"] not in skipped), OUTCOMES_OF_A_REQUEST):
         answer = yield from session.call("POST", "/api/v1/respond/bulk", {"outcomes": chunk}, outcomes=True)
         for failure in answer["errors"]:
-            raise PraetorError(f"row {done + failure['index']}: {failure['error']['message']}")
-        done += len(chunk)
-        new += answer["succeeded"]
+            row = chunk[failure["index"]]["idempotencyKey"].removeprefix(f"{prefix}-")
+            raise PraetorError(f"row {row}: {failure['error']['message']}")
+        # A duplicate that the history did not have is from a try whose answer was lost.
+        new += answer["succeeded"] if recorded is None else len(chunk)
     return new
+
+
+def _recorded(session: Session, key: str) -> Steps[Counter[int] | None]:
+    """The contents of an import's outcomes. None if the API key may not read the history."""
+    found: Counter[int] = Counter()
+    query: JSON = {"importId": key, "limit": 100}
+    while True:
+        try:
+            page = yield from session.call("GET", "/api/v1/interaction-history", query=query)
+        except ApiError as error:
+            if error.status == 403:
+                return None
+            raise
+        found.update(map(content, page["data"]))
+        if not page["pagination"]["hasMore"]:
+            return found
+        query["cursor"] = page["pagination"]["cursor"]
+
+
+def undo_import(session: Session, /, key: str) -> Steps[JSON]:
+    """Takes a whole import back. Returns the number of `outcomes`, and the `modelsToTrain` that learned from them."""
+    undone: JSON = {"importId": key, "outcomes": 0, "modelsToTrain": []}
+    while True:
+        try:
+            part = yield from session.call("DELETE", "/api/v1/imports/-", query={"importId": key})
+        except ApiError as error:
+            if error.status == 404 and undone["outcomes"]:  # the request before took the last
+                return undone
+            raise
+        undone["outcomes"] += part["outcomes"]
+        undone["modelsToTrain"] += [m for m in part["modelsToTrain"] if m not in undone["modelsToTrain"]]
+        if part["complete"]:
+            return undone
 
 
 def compare(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import math
 from collections.abc import Iterator, Mapping
+from decimal import Decimal
 from itertools import repeat
 from typing import TYPE_CHECKING, Any
 
@@ -35,7 +36,7 @@ def plain(value: Any) -> Any:
         return value.isoformat()
     if hasattr(value, "tolist"):  # numpy's arrays and scalars
         return plain(value.tolist())
-    if type(value).__name__ == "Decimal":
+    if isinstance(value, Decimal):
         return plain(float(value))
     return value
 
@@ -54,11 +55,43 @@ def rows(frame: pd.DataFrame) -> Iterator[dict[str, Any]]:
         yield attributes
 
 
+def ids(column: pd.Series[Any]) -> list[str | None]:
+    """The cells as ids. 101.0 is "101": one empty cell makes pandas store whole numbers as floats."""
+    stored = column.cat.categories.dtype if column.dtype == "category" else column.dtype
+    exact = 2 ** {2: 11, 4: 24}.get(getattr(stored, "itemsize", 8), 53)  # from here on, floats skip whole numbers
+
+    def text(cell: Any) -> str | None:
+        value = plain(cell)
+        if isinstance(value, float) and value.is_integer():
+            if abs(value) >= exact and not isinstance(cell, Decimal):
+                raise ValueError(f"{column.name} has the float {value!r}, which may have lost digits; read the column as text (dtype=str)")
+            value = int(cell)
+        return None if value is None else str(value)
+
+    return [text(cell) for cell in column]
+
+
+def content(outcome: Mapping[str, Any]) -> int:
+    """A hash that is equal for an outcome as it is sent and as the history shows it."""
+
+    def fields(attributes: Mapping[str, Any], prefix: str) -> Iterator[str]:
+        for name, value in attributes.items():
+            if isinstance(value, Mapping):
+                yield from fields(value, f"{prefix}{name}.")
+            elif isinstance(value, list):
+                yield from (repr((prefix + name, member)) for member in value if member is not None)
+            elif value is not None:
+                yield repr((prefix + name, value + 0.0 if type(value) in (int, float) else value))
+
+    names = (outcome.get(name) or "" for name in ("customerId", "offerId", "modelId", "outcome"))
+    return hash((*names, frozenset(fields(outcome["attributes"], ""))))
+
+
 def without_offers(frame: pd.DataFrame, offer: str | None) -> tuple[pd.DataFrame, Iterator[str | None]]:
     """The frame without its column of offers, and the offer of each row, None where it has none."""
     if offer is None or offer == OFFER and OFFER not in frame:
         return frame, repeat(None, len(frame))
-    return frame.drop(columns=offer), (None if o is None else str(o) for o in map(plain, frame[offer]))
+    return frame.drop(columns=offer), iter(ids(frame[offer]))
 
 
 def labels(frame: pd.DataFrame, target: str, positive: Any) -> pd.Series[bool]:

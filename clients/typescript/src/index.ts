@@ -48,7 +48,7 @@ export class ApiError extends Error {
 
   /** Whether the same request may succeed later. */
   get temporary(): boolean {
-    return [429, 502, 503, 504].includes(this.status);
+    return [429, 502, 503, 504].includes(this.status) && this.reason !== "not_configured";
   }
 }
 
@@ -209,7 +209,10 @@ export class Client {
       if (value === undefined) throw new TypeError(`${path}: params has no ${name}`);
       return encodeURIComponent(value);
     });
-    return this.#call({ method: method.toUpperCase(), path: filled, query: more.query, body: more.body });
+    const call: Call = { method: method.toUpperCase(), path: filled, query: more.query, body: more.body };
+    const key = (call.body as { idempotencyKey?: string } | undefined)?.idempotencyKey;
+    if (key && ["/api/v1/respond", "/api/v1/capture"].includes(filled)) call.kind = "outcome";
+    return this.#call(call);
   }
 
   async #call<T>(call: Call): Promise<T> {

@@ -1,0 +1,90 @@
+"""Tables as imports: their ids, a second run, and undoing them."""
+
+import json
+from decimal import Decimal
+from typing import Any
+from uuid import uuid4
+
+import httpx
+import pandas as pd
+import pytest
+
+from praetor_client import ApiError, Client, PraetorError
+
+LARGE = 2**53 + 1
+
+
+def history(client: Client, key: str) -> list[dict[str, Any]]:
+    return client.request("GET", "/api/v1/interaction-history", query={"importId": key})["data"][::-1]
+
+
+class ForgetsKeys(httpx.HTTPTransport):
+    """The engine knows no idempotency key, as after 24 hours."""
+
+    def handle_request(self, request: httpx.Request) -> httpx.Response:
+        if request.url.path.endswith("/bulk"):
+            outcomes = [o | {"idempotencyKey": uuid4().hex} for o in json.loads(request.content)["outcomes"]]
+            request = httpx.Request("POST", request.url, headers={"Authorization": request.headers["Authorization"]}, json=outcomes)
+        return super().handle_request(request)
+
+
+class SendsTwice(httpx.HTTPTransport):
+    """The first answer is lost."""
+
+    def handle_request(self, request: httpx.Request) -> httpx.Response:
+        super().handle_request(request).read()
+        return super().handle_request(request)
+
+
+@pytest.mark.parametrize("value, dtype, want", [
+    (101, "float64", "101"), (101, "float32", "101"), (101.0, "category", "101"), (1.5, "float64", "1.5"), ("101.0", object, "101.0"),
+    (LARGE, "Int64", str(LARGE)), (LARGE, "category", str(LARGE)), (Decimal(LARGE), object, str(LARGE)), (Decimal("101.00"), object, "101"),
+])  # fmt: skip
+def test_numbers_as_ids(client: Client, value: Any, dtype: Any, want: str) -> None:
+    key = uuid4().hex
+    frame = pd.DataFrame({"offerId": [value, None], "who": [value, value]}, dtype=object).astype(dtype).assign(y=True)
+    client.record(frame, "y", customer="who", key=key)
+    assert [(o["customerId"], o["offerId"]) for o in history(client, key)] == [(want, want), (want, None)]
+
+
+@pytest.mark.parametrize("value, dtype", [(LARGE, "float64"), (2**24 + 1, "float32"), (2**24 + 1, "Float32")])
+def test_rounded_ids_are_refused(client: Client, value: int, dtype: str) -> None:
+    with pytest.raises(ValueError, match="lost digits"):
+        client.record(pd.DataFrame({"offerId": pd.Series([1] * 1500 + [value], dtype=dtype), "y": True}), "y", key="rounded")
+    assert not history(client, "rounded")
+
+
+def test_a_second_run_needs_no_keys(node: tuple[str, str]) -> None:
+    odd = [1, -0.0, 0.1, LARGE, True, "", "é", None, [], ["b", "a", "b"], {"a": {"b": 1, "c": None}}, {}, pd.Timestamp("2026-01-01")]
+    frame = pd.DataFrame({"x": odd * 20, "who": "C", "offerId": ["a", ""] * 130, "y": True})
+    with Client(*node, transport=ForgetsKeys()) as client:
+        client.create_model("again", "bayesian")
+        assert [client.record(f, "y", customer="who", model="again", key="again") for f in (frame[:150], frame, frame)] == [150, 110, 0]
+        with pytest.raises(PraetorError, match="another table"):
+            client.record(frame.assign(x=2), "y", customer="who", model="again", key="again")
+        assert client.undo_import("again")["outcomes"] == 260
+
+
+@pytest.mark.parametrize("key", [None, "lost"])
+def test_rows_count_after_a_lost_answer(node: tuple[str, str], key: str | None) -> None:
+    with Client(*node, transport=SendsTwice()) as client:
+        assert client.record(pd.DataFrame({"x": range(3), "y": True}), "y", key=key) == 3
+
+
+def test_a_service_key_records(node: tuple[str, str], client: Client) -> None:
+    key = client.request("POST", "/api/v1/api-keys", {"name": "app", "role": "service"})["key"]
+    with Client(node[0], key) as service:
+        assert [service.record(pd.DataFrame({"x": range(3), "y": True}), "y", key="app") for _ in range(2)] == [3, 0]
+
+
+def test_a_long_import_is_undone(node: tuple[str, str]) -> None:
+    with Client(*node, timeout=300) as client:  # the count lacks what a try without an answer took back
+        client.record(pd.DataFrame({"x": range(60_000), "y": True}), "y", key="2026/long")
+        assert client.undo_import("2026/long")["outcomes"] == 60_000
+        with pytest.raises(ApiError, match="404"):
+            client.undo_import("2026/long")
+
+
+def test_rows_with_one_index_have_one_score_each(client: Client) -> None:
+    client.create_model("index", "logistic_regression", modelState={"bias": 0, "weights": {"x": 1}})
+    assert list(client.score_frame("index", pd.DataFrame({"x": range(4)}, index=[0, 1, 0, 1])).index) == [0, 1, 0, 1]

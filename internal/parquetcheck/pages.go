@@ -99,6 +99,9 @@ func checkPage(column *parquet.Column, codec format.CompressionCodec, h *format.
 			w.fail()
 		}
 	}
+	if w.expands {
+		return fmt.Errorf("%w: has a page whose strings expand to more than %d bytes; write smaller pages", ErrLimit, maxPage)
+	}
 	if w.failed {
 		return errClaim
 	}

@@ -106,7 +106,11 @@ func TestValuesThatClaimTooMuch(t *testing.T) {
 		} {
 			h := format.PageHeader{Type: []format.PageType{1: format.DataPage, 2: format.DataPageV2}[version]}
 			h.DataPageHeader.V.Encoding, h.DataPageHeaderV2.V.Encoding = tc.encoding, tc.encoding
-			if err := checkPage(file.Root().Column("Flag"), format.Uncompressed, &h, strings.NewReader(tc.values), 1500); !errors.Is(err, errClaim) {
+			want := errClaim
+			if tc.values == string(repeated) { // whole, but too large
+				want = ErrLimit
+			}
+			if err := checkPage(file.Root().Column("Flag"), format.Uncompressed, &h, strings.NewReader(tc.values), 1500); !errors.Is(err, want) {
 				t.Errorf("%s, version %d: got %v, want it refused", tc.encoding, version, err)
 			}
 		}

@@ -43,6 +43,7 @@ type walker struct {
 	rest    []byte
 	structs uint64
 	failed  bool
+	expands bool // it failed because the values take too much memory
 }
 
 func (w *walker) fail() { w.rest, w.failed = nil, true }

@@ -96,6 +96,7 @@ func (w *walker) prefixes(most int64) {
 		most -= int64(uint32(n))
 	}
 	if err != nil || most < 0 {
+		w.expands = err == nil
 		w.fail()
 	}
 }

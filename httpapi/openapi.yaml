@@ -240,6 +240,7 @@ paths:
       summary: Change a model
       description: |
         Only the given fields change. `version` stays. A `modelState` that the model type cannot load is 400 and changes nothing.
+        `key` and `modelType` cannot be changed. Like all unknown fields they are ignored, or 400 with `?strict=true`.
         A champion that moves to another `family` stays one, and is refused (409) where there is one; moved by an `editor` it is a challenger there.
       parameters:
         - {$ref: "#/components/parameters/ModelID"}
@@ -2978,6 +2979,7 @@ paths:
       tags: [administration]
       x-role: admin
       summary: The cluster as its members describe themselves
+      description: The key of a sandbox is refused (403).
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -5508,11 +5510,11 @@ components:
         | key | default | range | meaning |
         | --- | --- | --- | --- |
         | `baseScore` | `50` | a number | points before the rules |
-        | `bins` | `[]` | up to 10000 with the rules | `{field, bins: [{min?, max?, value?, points}]}`: points of the bin a value falls into |
+        | `bins` | `[]` | up to 1000 with the rules | `{field, bins: [{min?, max?, value?, points}]}`: points of the bin a value falls into |
         | `maxScore` | `100` | a number over minScore | most points |
         | `minScore` | `0` | a number | least points |
         | `normalization` | `"sigmoid"` | "sigmoid" or "linear" | how points become a score in 0 to 1 |
-        | `rules` | `[]` | up to 10000 with the bins | `{id?, field, operator, value, points, description?}`: points where the field meets the condition |
+        | `rules` | `[]` | up to 1000 with the bins | `{id?, field, operator, value, points, description?}`: points where the field meets the condition |
 
         **bayesian**
 

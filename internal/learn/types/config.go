@@ -33,8 +33,8 @@ var keys = map[decision.ModelType][]Key{
 		{"minScore", "0", "a number", "least points"},
 		{"maxScore", "100", "a number over minScore", "most points"},
 		{"normalization", `"sigmoid"`, `"sigmoid" or "linear"`, "how points become a score in 0 to 1"},
-		{"rules", "[]", "up to 10000 with the bins", "`{id?, field, operator, value, points, description?}`: points where the field meets the condition"},
-		{"bins", "[]", "up to 10000 with the rules", "`{field, bins: [{min?, max?, value?, points}]}`: points of the bin a value falls into"},
+		{"rules", "[]", "up to 1000 with the bins", "`{id?, field, operator, value, points, description?}`: points where the field meets the condition"},
+		{"bins", "[]", "up to 1000 with the rules", "`{field, bins: [{min?, max?, value?, points}]}`: points of the bin a value falls into"},
 	},
 	decision.Bayesian: {
 		{"laplaceSmoothingAlpha", "1", "1e-09 to 1e+06", "outcomes that every value starts with"},

@@ -29,7 +29,11 @@ func (s *Optimizations) findOrCatchUp(ctx context.Context, tenant, id string) (*
 
 // Create makes an optimization with its model.
 func (s *Optimizations) Create(ctx context.Context, w core.Write, d *optimization.Definition) (*machine.OptimizationDetail, core.Receipt, error) {
-	if _, err := d.Plan(); err != nil {
+	plan, err := d.Plan()
+	if err == nil {
+		err = plan.CheckText()
+	}
+	if err != nil {
 		return nil, core.Receipt{}, err
 	}
 	return core.Do[*machine.OptimizationDetail](ctx, s.Core, w.Header(command.KindCreateOptimization), command.CreateOptimization{

@@ -102,6 +102,7 @@ func TestSandbox(t *testing.T) {
 	}
 	a.must(200, get, "/api/v1/tenants", operatorKey, "")
 	a.must(409, post, "/api/v1/sandboxes", s.Key, "")
+	a.must(403, get, "/api/v1/cluster", s.Key, "")
 	a.must(403, post, "/api/v1/sandboxes", a.viewer, "")
 	a.must(404, remove, "/api/v1/sandboxes/"+s.TenantID, a.stranger, "")
 	a.must(404, remove, "/api/v1/sandboxes/acme", a.admin, "")

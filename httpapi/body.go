@@ -75,8 +75,8 @@ func (b *bodyReader) readAll(dst []byte, most int, from *core.Principal) ([]byte
 		}
 		if len(dst) > firstRead && cap(dst) > b.taken {
 			b.from = senderOf(from)
-			if err := b.budget.take(b.from, int64(b.taken), int64(cap(dst)-b.taken)); err != nil {
-				return dst, err
+			if !b.budget.take(b.from, int64(b.taken), int64(cap(dst)-b.taken)) {
+				return dst, errBodyMemory
 			}
 			b.taken = cap(dst)
 		}

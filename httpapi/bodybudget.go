@@ -48,20 +48,22 @@ func senderOf(p *core.Principal) sender {
 	return sender{tenant, 31*tenant + maphash.String(senderSeed, p.KeyID) + 1}
 }
 
-// take takes n more bytes for a body that has some, or none and returns an error.
-func (b *bodyBudget) take(from sender, has, n int64) error {
+var errBodyMemory = &decision.Error{
+	Kind: decision.KindUnavailable, Reason: rejectMem,
+	Msg: "the bodies of other requests take the memory that this node has for them, or this key's share of it; send the request again",
+}
+
+// take takes n more bytes for a body that has some, and reports whether there was room.
+func (b *bodyBudget) take(from sender, has, n int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	key, tenant := b.held[from.key], b.held[from.tenant]
 	if b.used.Load()+n > b.most || key > has && key+n > b.most/2 || tenant > has && tenant+n > b.most/4*3 {
 		b.refused.Inc()
-		return &decision.Error{
-			Kind: decision.KindUnavailable, Reason: "body_memory",
-			Msg: "the bodies of other requests take the memory that this node has for them, or this key's share of it; send the request again",
-		}
+		return false
 	}
 	b.add(from, n)
-	return nil
+	return true
 }
 
 // free gives n bytes back.

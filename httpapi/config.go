@@ -32,7 +32,8 @@ type Config struct {
 	MaxHeaderBytes int
 	MaxBody        int // bytes of a request body, where the route has no bound of its own
 	MaxLine        int // bytes of one line of NDJSON
-	// BodyMemory is how many bytes the bodies of all requests may take at once.
+	// BodyMemory is how many bytes the bodies of all requests may take at once. Answers may
+	// take as many again.
 	BodyMemory int64
 	// MaxEventStreams bounds the streams of events that are open, of all tenants; one
 	// tenant may have a quarter of them.

@@ -39,6 +39,9 @@ func (s *Server) verifyAudit(rq *request) error {
 	return rq.answer(s.engine.Notifications.VerifyAudit(rq.ctx, rq.tenant()))
 }
 
+// auditExportBytes is what an export counts as while it is open: it holds a batch of entries.
+const auditExportBytes = 4 << 20
+
 // exportAudit answers with the whole log as a stream.
 func (s *Server) exportAudit(rq *request) error {
 	format, err := rq.queryText("format")
@@ -50,6 +53,9 @@ func (s *Server) exportAudit(rq *request) error {
 	}
 	x, err := s.engine.Notifications.ExportAudit(rq.ctx, strings.Clone(rq.tenant()), format)
 	if err != nil {
+		return err
+	}
+	if err := rq.reserve(auditExportBytes); err != nil {
 		return err
 	}
 	r, w := io.Pipe()

@@ -42,9 +42,9 @@ func (s *Server) scoreBatch(rq *request) error {
 	return s.scoreRows(rq, &batch, err)
 }
 
-// scoreRows scores the rows of a JSON body as it reads them; modelErr is the answer
+// scoreRows scores the rows of a JSON body as it reads them; refusal is the answer
 // only when the body is in order.
-func (s *Server) scoreRows(rq *request, batch *scoring.Batch, modelErr error) error {
+func (s *Server) scoreRows(rq *request, batch *scoring.Batch, refusal error) error {
 	if err := rq.beginBody(); err != nil {
 		return err
 	}
@@ -60,18 +60,15 @@ func (s *Server) scoreRows(rq *request, batch *scoring.Batch, modelErr error) er
 				rq.unknown()
 				continue
 			}
-			count = rq.batchRows(batch, modelErr == nil)
+			count, refusal = rq.batchRows(batch, refusal)
 		}
 		rq.need("rows")
 	}
 	if err := rq.decoder.err(); err != nil {
 		return err
 	}
-	if modelErr != nil {
-		return modelErr
-	}
-	if len(rq.results) > maxAnswer {
-		return errAnswerTooLarge
+	if refusal != nil {
+		return refusal
 	}
 	dst := jsontext.AppendString(append(rq.out, `{"modelId":`...), batch.ID())
 	dst = jsontext.AppendCount(dst, "count", count)
@@ -80,21 +77,22 @@ func (s *Server) scoreRows(rq *request, batch *scoring.Batch, modelErr error) er
 	return nil
 }
 
-// batchRows reads the array of rows and scores each, unless the model cannot
-// be scored or the body turned out to be wrong. The results are in rq.results.
-func (rq *request) batchRows(batch *scoring.Batch, scorable bool) (count int) {
+// batchRows reads the array of rows and scores each, until there is a
+// refusal or the body turned out to be wrong. The results are in rq.results.
+func (rq *request) batchRows(batch *scoring.Batch, refusal error) (count int, _ error) {
 	rq.results = rq.results[:0]
 	if !rq.enterArray() {
-		return 0
+		return 0, refusal
 	}
 	now := rq.server.now()
 	for rq.nextItem(maxBatchRows) {
 		rq.batchRow()
-		if scorable && !rq.failed && len(rq.results) <= maxAnswer {
+		if refusal == nil && !rq.failed {
 			if count > 0 {
 				rq.results = append(rq.results, ',')
 			}
 			rq.results = rq.appendBatchScore(rq.results, batch, count, now)
+			refusal = rq.reserveResults()
 		}
 		count++
 		// What the row took is free for the next one.
@@ -104,7 +102,16 @@ func (rq *request) batchRows(batch *scoring.Batch, scorable bool) (count int) {
 	if count == 0 && !rq.failed {
 		rq.wrongf("must have 1 to %d items, got 0", maxBatchRows)
 	}
-	return count
+	return count, refusal
+}
+
+// reserveResults counts the results of a batch while they grow. It counts their buffer, which
+// seldom changes, so few rows take a lock.
+func (rq *request) reserveResults() error {
+	if len(rq.results) > maxAnswer {
+		return errAnswerTooLarge
+	}
+	return rq.reserve(min(cap(rq.results), maxAnswer))
 }
 
 // batchRow reads one row of a batch into the score memory.

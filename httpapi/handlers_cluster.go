@@ -13,6 +13,9 @@ import (
 )
 
 func (s *Server) clusterStatus(rq *request) error {
+	if rq.principal.Role != decision.RoleOperator && s.gate.SandboxOf(rq.tenant()) != "" { // any editor can have its admin's key
+		return decision.Errorf(decision.KindForbidden, "the key of a sandbox cannot read the cluster; this needs an admin of a tenant")
+	}
 	return rq.reply(fasthttp.StatusOK, s.engine.ClusterStatus(rq.ctx))
 }
 

@@ -121,6 +121,17 @@ func (s *Server) rank(rq *request) (err error) {
 	if err := rq.offerSetBody(); err != nil {
 		return err
 	}
+	if req := &rq.score.request; req.Explain && len(req.Offers) > fewExplained {
+		return rq.inTurn(s.answerRanking)
+	}
+	return s.answerRanking(rq)
+}
+
+// fewExplained is how many offers are explained without a turn. Each explanation is as large
+// as the model.
+const fewExplained = 20
+
+func (s *Server) answerRanking(rq *request) error {
 	s.ask(rq, s.now())
 	if err := s.engine.Rank(rq.ctx, &rq.score.request, &rq.score.answer); err != nil {
 		return err

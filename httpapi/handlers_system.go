@@ -68,6 +68,10 @@ func (s *Server) exposition(rq *request) error {
 	if s.cfg.MetricsAddr != "" {
 		return decision.Errorf(decision.KindNotFound, "this node has its metrics at another address, see --metrics-listen")
 	}
+	return rq.inTurn(s.answerMetrics)
+}
+
+func (s *Server) answerMetrics(rq *request) error {
 	if err := s.writeMetrics(rq); err != nil {
 		return &decision.Error{Kind: decision.KindInternal, Op: "httpapi.metrics", Err: err}
 	}

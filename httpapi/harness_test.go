@@ -54,6 +54,11 @@ func (g *fakeGate) TenantExists(id string) bool {
 	return id == "t1" || id == "t2" || id == "late" && g.caught.Load()
 }
 
+func (g *fakeGate) SandboxOf(id string) string {
+	_, of, _ := strings.Cut(id, "sandbox-of-")
+	return of
+}
+
 func (g *fakeGate) Ready() error { return g.ready }
 
 func (g *fakeGate) TakesWrites() error { return g.ready }

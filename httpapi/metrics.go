@@ -39,6 +39,9 @@ const (
 	rejectRole  = "forbidden"
 	rejectPath  = "no_route"
 	rejectEarly = "starting"
+
+	rejectAnswer = "answer_memory"
+	rejectBusy   = "reads_busy"
 )
 
 // durationBuckets span a score on a warm node (tens of microseconds) to a
@@ -47,7 +50,7 @@ var durationBuckets = [...]float64{
 	50e-6, 100e-6, 250e-6, 1e-3, 2.5e-3, 10e-3, 50e-3, 250e-3, 1, 5, 30,
 }
 
-func newMetrics(reg prometheus.Registerer, bodies *bodyBudget) (*metrics, error) {
+func newMetrics(reg prometheus.Registerer, bodies, answers *bodyBudget) (*metrics, error) {
 	m := &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "praetor_http_requests_total", Help: "Requests answered, by route and class of status.",
@@ -76,7 +79,11 @@ func newMetrics(reg prometheus.Registerer, bodies *bodyBudget) (*metrics, error)
 	taken := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "praetor_http_body_bytes", Help: "Memory of the request bodies that arrive or are worked on, in bytes.",
 	}, func() float64 { return float64(bodies.used.Load()) })
-	for _, c := range []prometheus.Collector{m.requests, m.seconds, m.inFlight, m.rejected, m.panics, m.streams, m.cut, taken} {
+	answers.refused = m.rejected.WithLabelValues(rejectAnswer)
+	unsent := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "praetor_http_answer_bytes", Help: "Memory reserved for large answers that are made or sent, in bytes.",
+	}, func() float64 { return float64(answers.used.Load()) })
+	for _, c := range []prometheus.Collector{m.requests, m.seconds, m.inFlight, m.rejected, m.panics, m.streams, m.cut, taken, unsent} {
 		if err := reg.Register(c); err != nil {
 			return nil, err
 		}

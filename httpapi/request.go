@@ -7,6 +7,7 @@ import (
 	"hash/fnv"
 	"math/rand/v2"
 	"net"
+	"reflect"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -55,6 +56,7 @@ type request struct {
 	// The answer.
 	status       int
 	out          []byte
+	reserved     *reservation // nil: the answer is small
 	contentType  string
 	appliedIndex uint64
 	replyStream  replyStream
@@ -114,6 +116,7 @@ func (rq *request) begin(s *Server, rt *route, ctx *fasthttp.RequestCtx, param s
 // release empties the request for the next one.
 func (rq *request) release() {
 	rq.stream.free()
+	rq.unreserve()
 	rq.principal = core.Principal{}
 	rq.span = nil
 	rq.ctx, rq.conn, rq.stream, rq.replyStream = nil, nil, bodyReader{}, nil
@@ -283,14 +286,15 @@ func (rq *request) wrote(r core.Receipt) { rq.appliedIndex = r.Index }
 
 // reply answers with v as JSON.
 func (rq *request) reply(status int, v any) error {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
+	if err := rq.reserve(jsonSize(reflect.ValueOf(v), int(rq.server.answers.most))); err != nil {
+		return err
+	}
+	enc := json.NewEncoder(rq)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(v); err != nil {
 		return &decision.Error{Kind: decision.KindInternal, Op: "httpapi.reply", Err: err}
 	}
 	rq.status = status
-	rq.out = append(rq.out, b.Bytes()...)
 	return nil
 }
 

@@ -36,6 +36,9 @@ type route struct {
 	// bulk: the body has many outcomes. It is read as a whole, unless the backlog of the
 	// tenant is full.
 	bulk bool
+	// waits: a read that waits for other nodes, or in a queue of its own. It takes no turn,
+	// as it would hold up the others while it does nothing.
+	waits bool
 
 	v2           bool // has the envelope of the second version
 	ofrep        bool // has that of the OpenFeature Remote Evaluation Protocol

@@ -33,7 +33,7 @@ func (s *Server) apiRoutes() []*route {
 		{method: put, path: model, access: editor, class: ClassWrite, write: true, handle: s.updateModel},
 		{method: remove, path: model, access: editor, class: ClassWrite, write: true, handle: s.deleteModel},
 		{method: post, path: models + "/import", access: admin, class: ClassWrite, write: true, maxBody: maxImport, bodyTime: importTime, handle: s.importModel},
-		{method: get, path: model + "/predictors", access: viewer, class: ClassRead, handle: s.modelPredictors},
+		{method: get, path: model + "/predictors", access: viewer, class: ClassRead, waits: true, handle: s.modelPredictors},
 		{method: get, path: model + "/export", access: editor, class: ClassRead, handle: s.exportModel},
 		{method: post, path: model + "/restore", access: editor, class: ClassWrite, write: true, handle: s.restoreVersion},
 		{method: post, path: model + "/reset-offer", access: editor, class: ClassWrite, write: true, handle: s.resetOffer},
@@ -69,8 +69,8 @@ func (s *Server) apiRoutes() []*route {
 
 		{method: post, path: models + "/train", access: editor, class: ClassTrain, write: true, handle: s.bulkTrain},
 		{method: post, path: model + "/train", access: editor, class: ClassTrain, write: true, handle: s.trainModel},
-		{method: get, path: "/api/v1/jobs", access: viewer, class: ClassRead, handle: s.listJobs},
-		{method: get, path: "/api/v1/jobs/{id}", access: viewer, class: ClassRead, handle: s.getJob},
+		{method: get, path: "/api/v1/jobs", access: viewer, class: ClassRead, waits: true, handle: s.listJobs},
+		{method: get, path: "/api/v1/jobs/{id}", access: viewer, class: ClassRead, waits: true, handle: s.getJob},
 		{method: remove, path: "/api/v1/jobs/{id}", access: editor, class: ClassTrain, write: true, handle: s.cancelJob},
 
 		{method: post, path: "/api/v1/respond", access: recorder, class: ClassRespond, write: true, scoped: true, handle: s.respond},
@@ -111,7 +111,7 @@ func (s *Server) apiRoutes() []*route {
 		{method: get, path: "/api/v1/audit-logs", access: admin, class: ClassAdmin, tenantless: true, handle: s.listAudit},
 		{method: get, path: "/api/v1/audit-logs/verify", access: admin, class: ClassAdmin, tenantless: true, handle: s.verifyAudit},
 		{method: get, path: "/api/v1/audit-logs/export", access: admin, class: ClassAdmin, tenantless: true, handle: s.exportAudit},
-		{method: get, path: "/api/v1/cluster", access: admin, class: ClassAdmin, tenantless: true, handle: s.clusterStatus},
+		{method: get, path: "/api/v1/cluster", access: admin, class: ClassAdmin, tenantless: true, waits: true, handle: s.clusterStatus},
 		{method: post, path: "/api/v1/cluster/join", access: operator, class: ClassAdmin, tenantless: true, handle: s.joinNode},
 		{method: post, path: "/api/v1/cluster/remove", access: operator, class: ClassAdmin, tenantless: true, handle: s.removeNode},
 		{method: post, path: "/api/v1/cluster/transfer", access: operator, class: ClassAdmin, tenantless: true, handle: s.transferLeadership},

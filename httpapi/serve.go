@@ -84,7 +84,15 @@ func (rq *request) run(ctx *fasthttp.RequestCtx) (panicked bool, err error) {
 	if err := rq.admit(ctx); err != nil {
 		return false, err
 	}
-	return false, rq.route.handle(rq)
+	if rq.route.takesTurns() {
+		err = rq.inTurn(rq.route.handle)
+	} else {
+		err = rq.route.handle(rq)
+	}
+	if err != nil {
+		return false, err
+	}
+	return false, rq.reserve(len(rq.out))
 }
 
 // logged names the request in a line of the log.
@@ -257,6 +265,11 @@ func (rq *request) fail(ctx *fasthttp.RequestCtx, e *decision.Error) {
 		_ = rq.replyStream.Close()
 		rq.replyStream = nil
 	}
+	rq.unreserve()
+	if cap(rq.out) > keepBytes { // or the connection would keep it
+		rq.out = nil
+	}
+	rq.etag = ""
 	rq.status, rq.contentType = answerOf(e.Kind).status, mediaJSON
 	switch {
 	case rq.route.v2:
@@ -357,6 +370,10 @@ func (rq *request) send(ctx *fasthttp.RequestCtx) (streams bool) {
 		}
 		ctx.Response.SetBodyStream(rq.replyStream, size)
 		return true
+	}
+	if rq.reserved != nil {
+		rq.sendReserved(ctx)
+		return false
 	}
 	// The response takes over the buffer and gives back its last one.
 	rq.out = ctx.Response.SwapBody(rq.out)[:0]

@@ -29,6 +29,7 @@ const serverName = "praetor"
 type gate interface {
 	Authenticate(raw []byte) (core.Principal, bool)
 	TenantExists(id string) bool
+	SandboxOf(id string) string
 	Ready() error       // it knows a leader, and all that was committed when it started
 	TakesWrites() error // also from clients
 	Serving() error     // to score
@@ -50,6 +51,8 @@ type Server struct {
 	metrics      *metrics
 	load         *load
 	bodies       *bodyBudget
+	answers      *bodyBudget
+	turns        *turns
 	tls          *tls.Config         // nil: none
 	certificates *certificate.Source // nil: none
 	limiters     map[Class]*limiter
@@ -115,13 +118,14 @@ func newServer(cfg Config, g gate, log zerolog.Logger, reg *prometheus.Registry)
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)
 	}
-	bodies := &bodyBudget{most: cfg.BodyMemory}
-	m, err := newMetrics(reg, bodies)
+	bodies, answers := &bodyBudget{most: cfg.BodyMemory}, &bodyBudget{most: cfg.BodyMemory}
+	m, err := newMetrics(reg, bodies, answers)
 	if err != nil {
 		return nil, fmt.Errorf("httpapi: %w", err)
 	}
 	s := &Server{
 		cfg: cfg, log: log, gatherer: reg, metrics: m, load: newLoad(m.seconds), bodies: bodies, now: time.Now,
+		answers: answers, turns: newTurns(cfg.BodyMemory),
 		limiters: make(map[Class]*limiter), drained: make(chan struct{}),
 		streams: newEventStreams(cfg.MaxEventStreams), recheck: time.Second,
 		strangers: log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),

@@ -28,7 +28,7 @@ func TestRouteTable(t *testing.T) {
 		{"no class", route{method: get, path: "/a", access: viewer, handle: ok}, "no class"},
 		{"unknown class", route{method: get, path: "/a", access: viewer, class: "x", handle: ok}, "unknown class"},
 	} {
-		m, err := newMetrics(prometheus.NewRegistry(), &bodyBudget{})
+		m, err := newMetrics(prometheus.NewRegistry(), &bodyBudget{}, &bodyBudget{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -36,7 +36,7 @@ func TestRouteTable(t *testing.T) {
 			t.Errorf("%s: got %v, want an error with %q", tc.name, err, tc.want)
 		}
 	}
-	m, _ := newMetrics(prometheus.NewRegistry(), &bodyBudget{})
+	m, _ := newMetrics(prometheus.NewRegistry(), &bodyBudget{}, &bodyBudget{})
 	twice := func() *route { return &route{method: get, path: "/a", class: ClassRead, access: viewer, handle: ok} }
 	if err := bindRoutes([]*route{twice(), twice()}, m); err == nil {
 		t.Error("a route that is duplicated was accepted")

@@ -80,6 +80,9 @@ func (s *Server) optimizationModelState(rq *request) error {
 	}
 	answer := api.OptimizationModelState{ModelID: st.Model.ID, Status: string(st.Model.Status), Variants: []api.VariantState{}}
 	if st.Model.Status != optimization.ModelArchived {
+		if err := rq.reserve(st.Plan.VariantBytes()); err != nil {
+			return err
+		}
 		answer.Variants = variantStates(&st)
 	}
 	return rq.replyV2(fasthttp.StatusOK, answer)

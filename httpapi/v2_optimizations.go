@@ -153,6 +153,9 @@ func (s *Server) optimizationResults(rq *request) error {
 	if err != nil {
 		return err
 	}
+	if err := rq.reserve(r.Plan.VariantBytes()); err != nil {
+		return err
+	}
 	answer := api.OptimizationResults{
 		OptimizationID: r.ID, ModelID: r.Model.ID, ModelStatus: string(r.Model.Status), Variants: variantResults(&r), Immature: r.Immature,
 	}

@@ -51,6 +51,9 @@ func (s *Access) CreateSandbox(ctx context.Context, w core.Write) (Sandbox, core
 	return Sandbox{TenantID: t.ID, Key: key.Raw, ExpiresAt: t.ExpiresAt}, receipt, nil
 }
 
+// SandboxOf returns the tenant that made a sandbox, and "" for any other tenant.
+func (s *Access) SandboxOf(id string) string { return s.Machine.Directory.Tenants()[id].SandboxOf }
+
 // Sandboxes lists the sandboxes of a tenant.
 func (s *Access) Sandboxes(of string, page core.Page) (core.List[catalogue.Tenant], error) {
 	return core.ListOf(s.Core, page, func(c *catalogue.Catalogue, after uint64, limit int) ([]catalogue.Tenant, []uint64, int, error) {

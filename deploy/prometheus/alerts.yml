@@ -78,6 +78,14 @@ groups:
           summary: "The newest backup is {{ $value | humanizeDuration }} old"
           runbook: docs/runbook.md#praetorbackupfails
 
+      - alert: PraetorBackupMissing
+        expr: max by (job) (praetor_backup_timestamp_seconds) == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster has no backup"
+          runbook: docs/runbook.md#praetorbackupfails
+
       - alert: PraetorLakeLags
         expr: max(praetor_lake_lag_seconds) > 3600
         labels: {severity: warning}

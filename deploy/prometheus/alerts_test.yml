@@ -128,3 +128,19 @@ tests:
             exp_annotations:
               summary: The newest backup is 3h 0m 0s old
               runbook: docs/runbook.md#praetorbackupfails
+
+  - name: the first backup is never written
+    interval: 1m
+    input_series:
+      - series: 'praetor_backup_timestamp_seconds{job="praetor", instance="n1"}'
+        values: '0x70'
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: PraetorBackupMissing
+      - eval_time: 65m
+        alertname: PraetorBackupMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: praetor}
+            exp_annotations:
+              summary: The cluster has no backup
+              runbook: docs/runbook.md#praetorbackupfails

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +18,9 @@ import (
 
 // backups writes a backup into a store again and again. Of several nodes the leader
 // does it, so a store that they share gets each once.
+//
+// A backup's name has its time and the id of its cluster. Only those with this cluster's id count
+// and are deleted: the others may be all that is left of a cluster that lost its disks.
 type backups struct {
 	store objectstore.Store
 	where string // for people
@@ -25,6 +29,7 @@ type backups struct {
 
 	newest   atomic.Int64 // when the newest backup there was made, Unix seconds; 0: none
 	bytes    atomic.Int64 // its size
+	foreign  atomic.Int64 // backups there without this cluster's id
 	failing  atomic.Bool  // the last try did
 	failures atomic.Uint64
 }
@@ -76,11 +81,19 @@ func (b *backups) run(ctx context.Context, a *App) {
 
 // next makes a backup when it is due and this node leads.
 func (b *backups) next(ctx context.Context, a *App) error {
-	there, err := b.list(ctx)
+	cluster := a.engine.Node.Status().Cluster
+	if cluster == "" {
+		return nil // not a member yet
+	}
+	there, foreign, err := b.list(ctx, cluster)
 	if err != nil {
 		return err
 	}
-	if len(there) > 0 {
+	b.foreign.Store(foreign)
+	if len(there) == 0 {
+		b.newest.Store(0)
+		b.bytes.Store(0)
+	} else {
 		last := there[len(there)-1]
 		b.newest.Store(last.made.Unix())
 		b.bytes.Store(last.Size)
@@ -91,7 +104,7 @@ func (b *backups) next(ctx context.Context, a *App) error {
 	if !a.engine.Leads() {
 		return nil
 	}
-	made, err := b.make(ctx, a)
+	made, err := b.make(ctx, a, cluster)
 	if err != nil {
 		return err
 	}
@@ -112,26 +125,32 @@ type backup struct {
 	made time.Time // as its name says: copying a file changes its own time
 }
 
-// list returns the backups in the store, the oldest first.
-func (b *backups) list(ctx context.Context) ([]backup, error) {
+// list returns the backups of a cluster, the oldest first, and how many others the store has.
+// Older builds wrote no id, so nobody knows whose those are.
+func (b *backups) list(ctx context.Context, cluster string) (own []backup, foreign int64, err error) {
 	objects, err := b.store.List(ctx, backupPrefix)
-	var there []backup
 	for _, o := range objects {
-		if made, err := time.Parse(backupPrefix+backupTime+BackupSuffix, o.Name); err == nil {
-			there = append(there, backup{o, made})
+		name, isBackup := strings.CutSuffix(strings.TrimPrefix(o.Name, backupPrefix), BackupSuffix)
+		when, owner, _ := strings.Cut(name, "-")
+		switch made, err := time.Parse(backupTime, when); {
+		case err != nil || !isBackup:
+		case owner == cluster:
+			own = append(own, backup{o, made})
+		default:
+			foreign++
 		}
 	}
-	return there, err
+	return own, foreign, err
 }
 
 // make writes a backup and reads it again; a damaged one does not stay.
-func (b *backups) make(ctx context.Context, a *App) (made backup, err error) {
+func (b *backups) make(ctx context.Context, a *App, cluster string) (made backup, err error) {
 	from, err := a.engine.Backup(ctx)
 	if err != nil {
 		return made, err
 	}
 	made.made = time.Now().UTC()
-	made.Name, made.Size = backupPrefix+made.made.Format(backupTime)+BackupSuffix, from.Size
+	made.Name, made.Size = backupPrefix+made.made.Format(backupTime)+"-"+cluster+BackupSuffix, from.Size
 	err = b.store.Put(ctx, made.Name, from, from.Size)
 	if err = errors.Join(err, from.Close()); err != nil {
 		return made, err
@@ -156,8 +175,9 @@ func (b *backups) collect(r *prometheus.Registry) {
 	gauge := func(name, help string, value func() float64) {
 		r.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
-	gauge("praetor_backup_timestamp_seconds", "When the newest backup in --backup-dir was made, Unix time; 0: there is none.", func() float64 { return float64(b.newest.Load()) })
+	gauge("praetor_backup_timestamp_seconds", "When this cluster's newest backup in --backup-dir was made, Unix time; 0: there is none.", func() float64 { return float64(b.newest.Load()) })
 	gauge("praetor_backup_bytes", "Size of the newest backup.", func() float64 { return float64(b.bytes.Load()) })
+	gauge("praetor_backups_foreign", "Backups in --backup-dir of other clusters or of older builds. They are never deleted.", func() float64 { return float64(b.foreign.Load()) })
 	gauge("praetor_backup_interval_seconds", "Time between two backups: --backup-every.", func() float64 { return b.every.Seconds() })
 	gauge("praetor_backup_failing", "1: the last try to write or to list the backups failed; the log says why.", func() float64 {
 		if b.failing.Load() {

@@ -17,6 +17,7 @@ func TestBackups(t *testing.T) {
 	config := defaults(t)
 	config.Dev = true
 	a := start(t, config)
+	id := a.engine.Node.Status().Cluster
 	s3test.Serve(t, "backups")
 	for name, where := range map[string]string{"directory": filepath.Join(t.TempDir(), "backups"), "bucket": "s3://backups/praetor"} {
 		t.Run(name, func(t *testing.T) {
@@ -31,7 +32,7 @@ func TestBackups(t *testing.T) {
 				if err := b.next(t.Context(), a); err != nil {
 					t.Fatal(err)
 				}
-				there, err := b.list(t.Context())
+				there, _, err := b.list(t.Context(), id)
 				if err != nil || len(there) != want {
 					t.Fatalf("list() = %v, %v, want %d", there, err, want)
 				}
@@ -45,13 +46,13 @@ func TestBackups(t *testing.T) {
 			if err := b.store.Delete(t.Context(), first.Name); err != nil {
 				t.Fatal(err)
 			}
-			for _, name := range []string{"praetor-20010101T000000Z.backup", "praetor-20010102T000000Z.backup", "praetor-by-hand.backup", "praetor-notes"} {
+			for _, name := range []string{"praetor-20010101T000000Z-" + id + ".backup", "praetor-20010102T000000Z-" + id + ".backup", "praetor-by-hand.backup", "praetor-notes"} {
 				if err := b.store.Put(t.Context(), name, strings.NewReader("old"), 3); err != nil {
 					t.Fatal(err)
 				}
 			}
 			there := next(2)
-			if there[0].Name != "praetor-20010102T000000Z.backup" {
+			if there[0].Name != "praetor-20010102T000000Z-"+id+".backup" {
 				t.Errorf("got %v, want the oldest gone", there)
 			}
 			from, err := b.store.Get(t.Context(), there[1].Name)
@@ -99,5 +100,29 @@ func TestBackupsThatCannotBe(t *testing.T) {
 	}
 	if err := b.next(t.Context(), start(t, defaults(t))); err == nil {
 		t.Error("a backup below a file succeeded")
+	}
+}
+
+// A cluster that lost its disks and began empty must not delete what it can be restored from.
+func TestBackupsOfOthersStay(t *testing.T) {
+	config := defaults(t)
+	config.BackupDir, config.BackupKeep = t.TempDir(), 1
+	if err := os.WriteFile(filepath.Join(config.BackupDir, "praetor-20010101T000000Z.backup"), nil, 0o600); err != nil { // of an older build
+		t.Fatal(err)
+	}
+	for others := 1; others <= 2; others++ {
+		b, err := newBackups(&config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := b.next(t.Context(), start(t, defaults(t))); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := os.ReadDir(config.BackupDir); err != nil || len(got) != others+1 {
+			t.Errorf("got %v, %v, want a new backup and the %d of others", got, err, others)
+		}
+		if got := b.foreign.Load(); got != int64(others) {
+			t.Errorf("got %d foreign backups, want %d", got, others)
+		}
 	}
 }

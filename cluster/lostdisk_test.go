@@ -124,6 +124,15 @@ func TestTwoLostDisks(t *testing.T) {
 			c.start(t, left)
 			c.noneIsReady(t, lost, "with other data")
 
+			// A Recover that was killed before its last step starts nothing, and can be repeated.
+			c.stop(t, left)
+			d, err := datadir.Open(c.cfgs[left].DataDir, datadir.Options{NodeID: c.cfgs[left].NodeID, Progress: new(Progress)}, zerolog.Nop())
+			must(t, err)
+			must(t, d.Owner.JoinCluster([16]byte{7}))
+			must(t, d.Close())
+			c.start(t, left)
+			c.noneIsReady(t, lost, "with other data")
+
 			c.stop(t, left)
 			r, err := datadir.Recover(c.cfgs[left].DataDir, true, zerolog.Nop())
 			if err != nil || r.NodeID != c.cfgs[left].NodeID || r.Index < last.Index || len(r.Removed) != 2 {

@@ -70,3 +70,7 @@ func RestoreBackup(f Founders, backup io.Reader) (*snapshot.Manifest, error) {
 	}
 	return datadir.RestoreBackup(f, backup)
 }
+
+// CheckRestored refuses a directory whose restore is not finished, as Open does. It is for
+// callers that write into the directory before Open.
+func CheckRestored(dataDir string) error { return datadir.CheckRestored(dataDir) }

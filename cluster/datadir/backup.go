@@ -52,22 +52,62 @@ func (f *Founders) configuration() raft.Configuration {
 
 // RestoreBackup makes the data directory of a node from a backup: a snapshot as one stream,
 // see package snapshot. The members in it are replaced by the founders.
-func RestoreBackup(f Founders, backup io.Reader) (*snapshot.Manifest, error) {
-	entries, err := os.ReadDir(f.DataDir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// One that failed or was killed can be repeated; until then no node starts from the directory.
+func RestoreBackup(f Founders, backup io.Reader) (m *snapshot.Manifest, err error) {
+	if err := checkRestorable(f.DataDir); err != nil {
 		return nil, err
+	}
+	mark := filepath.Join(f.DataDir, restoreName)
+	if err := durable.MkdirAll(mark, 0o700); err != nil {
+		return nil, err
+	}
+	lock, err := Lock(f.DataDir)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, lock.Close()) }()
+	if err := checkRestorable(f.DataDir); err != nil { // another process may have been faster
+		return nil, err
+	}
+	received := filepath.Join(mark, "received")
+	for _, left := range []string{received, filepath.Join(f.DataDir, SnapshotsName), filepath.Join(f.DataDir, logstore.FileName)} {
+		if err := os.RemoveAll(left); err != nil {
+			return nil, err
+		}
+	}
+	if m, err = restoreInto(&f, received, backup); err != nil {
+		return m, errors.Join(err, os.RemoveAll(received))
+	}
+	return m, os.RemoveAll(mark)
+}
+
+// restoring reports whether a restore into a directory began and is not finished.
+func restoring(dir string) bool {
+	_, mark := os.Stat(filepath.Join(dir, restoreName))
+	_, identity := os.Stat(filepath.Join(dir, IdentityName))
+	return mark == nil && errors.Is(identity, fs.ErrNotExist)
+}
+
+// CheckRestored refuses a directory whose restore is not finished: it would found an empty cluster.
+func CheckRestored(dir string) error {
+	if restoring(dir) {
+		return decision.Errorf(decision.KindConflict, "the restore of a backup into %s is not finished; run praetor snapshot restore again, or empty the directory to begin without data", dir)
+	}
+	return nil
+}
+
+// checkRestorable accepts a directory that is empty, absent, or left by an unfinished restore.
+func checkRestorable(dir string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
 	// Every new ext4 volume has this one.
 	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "lost+found" })
-	if len(entries) > 0 {
-		return nil, decision.Errorf(decision.KindConflict, "directory %s is not empty; a backup is restored into an empty one", f.DataDir)
+	if len(entries) > 0 && !restoring(dir) {
+		return decision.Errorf(decision.KindConflict, "directory %s is not empty; a backup is restored into an empty one", dir)
 	}
-	if err := durable.MkdirAll(f.DataDir, 0o700); err != nil {
-		return nil, err
-	}
-	received := filepath.Join(f.DataDir, "restore.tmp")
-	m, err := restoreInto(&f, received, backup)
-	return m, errors.Join(err, os.RemoveAll(received))
+	return nil
 }
 
 func restoreInto(f *Founders, received string, backup io.Reader) (m *snapshot.Manifest, err error) {

@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"os"
 	"path/filepath"
 
 	"github.com/rs/zerolog"
@@ -34,8 +35,10 @@ import (
 //	high-water  an index that this node has applied, see HighWater
 //	raft.db     the log, and Raft's term and vote
 //	snapshots/  see package snapshot
+//	restore.tmp a restore began; it is finished when node.json is there
 const (
 	lockName      = "LOCK"
+	restoreName   = "restore.tmp"
 	IdentityName  = "node.json"
 	HighWaterName = "high-water"
 	SnapshotsName = "snapshots"
@@ -83,6 +86,9 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 			err = errors.Join(err, d.Close())
 		}
 	}()
+	if err := CheckRestored(path); err != nil {
+		return nil, err
+	}
 	if d.Owner, err = bindIdentity(path, o.NodeID, o.FoundsAlone); err != nil {
 		return nil, err
 	}
@@ -98,6 +104,9 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 	}
 	o.Progress.check(store)
 	if d.Start, err = chooseStart(store, d.Log, d.HighWater.Index(), log); err != nil {
+		return nil, err
+	}
+	if err := os.RemoveAll(filepath.Join(path, restoreName)); err != nil { // of a restore that was killed at its end
 		return nil, err
 	}
 	d.Snapshots = &Snapshots{Store: store, high: d.HighWater, applied: d.applied, fail: o.Fail, start: d.Start.Snapshot}

@@ -81,6 +81,9 @@ func Open(config Config, log zerolog.Logger) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := cluster.CheckRestored(config.Cluster.DataDir); err != nil {
+		return nil, err
+	}
 	l, err := openLocal(&config, log)
 	if err != nil {
 		return nil, err

@@ -50,6 +50,7 @@ var symptoms = []symptom{
 		return v == 0 && known && float64(time.Now().Unix())-started > 3600
 	}, ailment{"praetorbackupfails", "--backup-dir has no backup of this cluster", "look at the log of the node that leads; all nodes need the same place"}},
 	{"praetor_backups_foreign", above(0), ailment{"foreign-backups", "--backup-dir has backups of another cluster, from before a restore or a recovery, or of an older build", "if this cluster began empty by mistake, restore one; else move or delete them, as --backup-keep does not"}},
+	{"praetor_lake_failing", above(0), ailment{"praetorlakelags", "the lake cannot be written", "the node's log says why"}},
 	{"praetor_lake_lag_seconds", above(3600), ailment{"praetorlakelags", "the lake does not have the last hour", "look at the log of the node that leads"}},
 	{"praetor_memory_full", above(0), ailment{"praetormemoryfull", "memory runs short: no writes that need more", "give the node more memory, or delete what nobody uses"}},
 	{"praetor_retention_waits", above(0), ailment{"praetorretentionwaits", "lower limits on what is stored wait, since they would drop much at once", "put the limits back, or start the nodes with a higher --max-drop"}},

@@ -343,3 +343,38 @@ func TestLakeAfterARestore(t *testing.T) {
 	n.stop()
 	fromBackup(t, backup, 0, into(dir)).wantLake(dir)
 }
+
+// The history waits for a lake from the start, and the lag counts, also if nothing was ever written.
+func TestLakeThatWasNeverWritten(t *testing.T) {
+	for name, obstacle := range map[string]string{"no directory": "lake", "of another cluster": "lake/lake.json"} {
+		t.Run(name, func(t *testing.T) {
+			parent := t.TempDir()
+			dir, file := filepath.Join(parent, "lake"), filepath.Join(parent, obstacle)
+			if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(`{"id":"lake_other","format":1}`), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+			n := fresh(t, into(dir), func(c *Config) { c.Limits.MaxHistoryRows, c.MaxDrop = 100, 1 })
+			until(t, n.ctx, func() bool { return n.Stats().Lake.Failing })
+			n.record(mixed(150)...)
+			if got, since := n.count(), core.Part[*lake.Lake](n.Core).State().Written; got != 150 || since == 0 {
+				t.Fatalf("got %d interactions and a lag since %d, want 150 and a time", got, since)
+			}
+			want := n.history()
+			if err := os.Remove(file); err != nil {
+				t.Fatal(err)
+			}
+			until(t, n.ctx, func() bool { got, _ := inLake(t, dir, n.tenant); return slices.Equal(got, want) })
+			until(t, n.ctx, func() bool { return !n.Stats().Lake.Failing })
+		})
+	}
+}
+
+// The history waits for the lake while the first leader may not write yet.
+func TestLakeBeginsBeforeTheLeaderWrites(t *testing.T) {
+	dir := t.TempDir()
+	n := trio(t, into(dir), func(c *Config) { c.Lake.Succession = time.Hour })[0]
+	until(t, n.ctx, func() bool { return core.Part[*lake.Lake](n.Core).State().ID != "" })
+	if got, _ := os.ReadDir(dir); len(got) > 0 {
+		t.Errorf("got %v, want no file yet", got)
+	}
+}

@@ -70,16 +70,20 @@ type Lakes struct {
 	decisions *decisionlog.Log
 
 	failures, rows atomic.Uint64
+	failing        atomic.Bool // the last writing of the history failed
 }
 
 // Stats are a node's figures since its start.
 type Stats struct {
+	Failing  bool   `metric:"lake_failing" help:"1 when this node leads and its last writing of the history into the lake failed."`
 	Failures uint64 `metric:"lake_failures_total" help:"Writings into the lake that failed."`
 	Rows     uint64 `metric:"lake_rows_total" help:"Interactions and decisions that this node wrote into the lake; those of files that were written again too."`
 }
 
 // Stats returns them.
-func (l *Lakes) Stats() Stats { return Stats{Failures: l.failures.Load(), Rows: l.rows.Load()} }
+func (l *Lakes) Stats() Stats {
+	return Stats{Failing: l.failing.Load() && l.Leads(), Failures: l.failures.Load(), Rows: l.rows.Load()}
+}
 
 // Open returns the store of a configuration, nil without one.
 func Open(c *Config) (objectstore.Store, error) {
@@ -149,8 +153,12 @@ func (l *Lakes) check(ctx context.Context) error {
 	return l.belongs(m, l.state())
 }
 
+var errUnmarked = errors.New("the leader has not written into --lake yet")
+
 func (l *Lakes) belongs(m *marker, s *lake.State) error {
 	switch {
+	case m == nil && len(s.Positions) == 0: // new, and nothing is complete
+		return errUnmarked
 	case m == nil:
 		return fmt.Errorf("--lake is %s, which does not have the cluster's lake (%s) any more: is it mounted? To begin another lake, start the nodes with --lake %s first", l.config.Location, s.ID, Off)
 	case m.ID != s.ID:
@@ -182,7 +190,9 @@ func (l *Lakes) ShipDecisions(ctx context.Context) {
 		l.rows.Add(uint64(rows))
 		return err
 	})
-	l.note(ctx, err, "decisions cannot be written into the lake; trying again")
+	if !errors.Is(err, errUnmarked) {
+		l.note(ctx, err, "decisions cannot be written into the lake; trying again")
+	}
 }
 
 // note counts and logs a failure.

@@ -41,6 +41,7 @@ type progress struct {
 
 // NewWriter returns a writer for a term that begins.
 func NewWriter(l *Lakes) *Writer {
+	l.failing.Store(false)
 	return &Writer{Lakes: l, store: leading{l.store, l.Core}, began: time.Now(), tenants: map[uint32]*progress{}}
 }
 
@@ -75,21 +76,39 @@ func (w *Writer) Look(ctx context.Context, now time.Time) {
 		}
 		return
 	}
-	if w.Lakes.store == nil || len(w.Node.Status().Members) > 1 && now.Sub(w.began) < w.config.Succession {
+	if w.Lakes.store == nil {
 		return
 	}
-	var err error
-	if !now.Before(w.due) {
-		w.due = now.Add(w.config.Every)
-		err = w.write(ctx, now)
-	}
-	if err == nil && w.known {
-		err = w.remove(ctx, now)
-	}
-	if err != nil && !errors.Is(err, errNotLeading) {
+	if err := w.work(ctx, now); err != nil && !errors.Is(err, errNotLeading) {
 		w.due, w.known = now.Add(min(w.config.Every, retryInterval)), false
 		w.note(ctx, err, "the lake cannot be written; trying again")
 	}
+}
+
+func (w *Writer) work(ctx context.Context, now time.Time) error {
+	due := !now.Before(w.due)
+	// The lake begins before its place is looked at. From here on the history waits for it and
+	// the lag counts, also if it can never be written.
+	if due && w.state().ID == "" {
+		if err := do(ctx, w.Core, lake.KindOpen, lake.Open{ID: core.NewID("lake")}); err != nil {
+			return err
+		}
+	}
+	if len(w.Node.Status().Members) > 1 && now.Sub(w.began) < w.config.Succession {
+		return nil
+	}
+	if due {
+		w.due = now.Add(w.config.Every)
+		err := w.write(ctx, now)
+		w.failing.Store(err != nil)
+		if err != nil {
+			return err
+		}
+	}
+	if !w.known {
+		return nil
+	}
+	return w.remove(ctx, now)
 }
 
 func do(ctx context.Context, on *core.Core, kind command.Kind, c any) error {
@@ -97,23 +116,15 @@ func do(ctx context.Context, on *core.Core, kind command.Kind, c any) error {
 	return err
 }
 
-// identify makes sure that the location has the cluster's lake. A cluster without one begins it.
+// identify makes sure that the location has the cluster's lake. It marks an empty place for a new one.
 func (w *Writer) identify(ctx context.Context) error {
 	there, err := w.readMarker(ctx)
 	if err != nil {
 		return err
 	}
 	s := w.state()
-	if s.ID == "" && there == nil {
-		if err := do(ctx, w.Core, lake.KindOpen, lake.Open{ID: core.NewID("lake")}); err != nil {
-			return err
-		}
-		s = w.state()
-	}
-	if there == nil && len(s.Positions) == 0 { // new, and nothing is complete
+	if err = w.belongs(there, s); errors.Is(err, errUnmarked) {
 		err = w.writeMarker(ctx, s.ID)
-	} else {
-		err = w.belongs(there, s)
 	}
 	if err != nil {
 		return err

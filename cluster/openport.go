@@ -20,7 +20,7 @@ func (n *Node) openTransport() (raft.Transport, raft.ServerAddress, error) {
 	}
 	if n.cfg.TLS != nil {
 		var err error
-		if n.certificates, err = nodeport.OpenTLS(*n.cfg.TLS, n.log); err != nil {
+		if n.certificates, err = nodeport.OpenTLS(*n.cfg.TLS, n.cfg.NodeID, n.log); err != nil {
 			return nil, "", err
 		}
 	}

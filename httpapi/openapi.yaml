@@ -6509,7 +6509,7 @@ components:
       required: [of, expires]
       properties:
         of: {type: string, enum: [api, nodes]}
-        expires: {type: string, format: date-time}
+        expires: {type: string, format: date-time, description: "for nodes, the end of the CA if that comes first"}
     ClusterNode:
       type: object
       required: [id, address, role, appliedIndex, lastContactMs, healthy]

@@ -1,6 +1,7 @@
 package nodeport
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -23,12 +24,19 @@ type TLSConfig struct {
 	CAFile   string // PEM: the accepted CAs
 }
 
-// OpenTLS reads the files.
-func OpenTLS(files TLSConfig, log zerolog.Logger) (*certificate.Source, error) {
+// OpenTLS reads the files of the node with an id.
+func OpenTLS(files TLSConfig, id string, log zerolog.Logger) (*certificate.Source, error) {
 	if files.CAFile == "" {
 		return nil, errors.New("node port: got no file of the cluster's CA")
 	}
-	s, err := certificate.Open(certificate.Files{Cert: files.CertFile, Key: files.KeyFile, CA: files.CAFile}, log)
+	check := func(chain []*x509.Certificate, cas *x509.CertPool) error {
+		shown := tls.ConnectionState{PeerCertificates: chain} // as the other nodes see it
+		if !namesNode(shown, id) {
+			return fmt.Errorf("it names %s, want node %q", certNames(shown), id)
+		}
+		return cmp.Or(verifyChain(shown, cas, x509.ExtKeyUsageServerAuth), verifyChain(shown, cas, x509.ExtKeyUsageClientAuth))
+	}
+	s, err := certificate.Open(certificate.Files{Cert: files.CertFile, Key: files.KeyFile, CA: files.CAFile, Check: check}, log)
 	if err != nil {
 		return nil, fmt.Errorf("node port: %w", err)
 	}

@@ -66,7 +66,7 @@ func TestTLSHandshake(t *testing.T) {
 						continue
 					}
 					files := side.make(side.ca, filepath.Join(dir, side.p.self.ID), side.p.self.ID)
-					source, err := OpenTLS(*files, zerolog.Nop())
+					source, err := OpenTLS(*files, side.p.self.ID, zerolog.Nop())
 					must(t, err)
 					side.p.tls = source
 				}
@@ -103,6 +103,57 @@ func TestCA(t *testing.T) {
 	for name, pair := range map[string][2][]byte{"nothing": {}, "swapped": {key, ca.CertPEM()}, "another's key": {ca.CertPEM(), otherKey}} {
 		if _, err := LoadCA(pair[0], pair[1]); err == nil {
 			t.Errorf("%s: got no error", name)
+		}
+	}
+}
+
+// A certificate that the other nodes would refuse does not replace a good one.
+func TestWrongCertificateReplacesNoGoodOne(t *testing.T) {
+	ours, theirs, dir := newTestCA(t), newTestCA(t), t.TempDir()
+	files := issue(t, ours, dir, "n1", time.Hour)
+	s, err := OpenTLS(*files, "n1", zerolog.Nop())
+	must(t, err)
+	both := append(ours.CertPEM(), theirs.CertPEM()...)
+	for _, step := range []struct {
+		name, id string
+		issuer   *CA
+		cas      []byte
+		good     bool
+	}{
+		{"another node's", "n2", ours, ours.CertPEM(), false},
+		{"another CA's", "n1", theirs, ours.CertPEM(), false},
+		{"the new CA too early", "n1", ours, theirs.CertPEM(), false},
+		{"both CAs", "n1", ours, both, true},
+		{"the new CA's", "n1", theirs, both, true},
+		{"without the old CA", "n1", theirs, theirs.CertPEM(), true},
+	} {
+		before := s.Current()
+		issue(t, step.issuer, dir, step.id, time.Hour)
+		must(t, os.WriteFile(files.CAFile, step.cas, 0o600))
+		err := s.Reload()
+		if taken := s.Current() != before; taken != step.good || s.Usable() != step.good {
+			t.Errorf("%s: got taken %t, usable %t, %v, want %t", step.name, taken, s.Usable(), err, step.good)
+		}
+	}
+	// Without a better one the node starts, and says what is wrong.
+	if s, err := OpenTLS(*files, "n2", zerolog.Nop()); err != nil || s.Usable() {
+		t.Errorf("got %v, want files that are open and not usable", err)
+	}
+}
+
+// A certificate ends with its CA. Other CAs in the file do not count.
+func TestCertificateEndsWithItsCA(t *testing.T) {
+	other, err := NewCA("test", time.Minute)
+	must(t, err)
+	for _, left := range []time.Duration{time.Hour, time.Nanosecond} {
+		ca, err := NewCA("test", left)
+		must(t, err)
+		files := issue(t, ca, t.TempDir(), "n1", 48*time.Hour)
+		must(t, os.WriteFile(files.CAFile, append(other.CertPEM(), ca.CertPEM()...), 0o600))
+		s, err := OpenTLS(*files, "n1", zerolog.Nop())
+		must(t, err)
+		if got := s.Current().Expires; !got.Equal(ca.cert.NotAfter) {
+			t.Errorf("got the end %v, want that of the CA, %v", got, ca.cert.NotAfter)
 		}
 	}
 }

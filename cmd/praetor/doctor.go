@@ -52,6 +52,7 @@ var symptoms = []symptom{
 	{"praetor_backups_foreign", above(0), ailment{"foreign-backups", "--backup-dir has backups of another cluster, from before a restore or a recovery, or of an older build", "if this cluster began empty by mistake, restore one; else move or delete them, as --backup-keep does not"}},
 	{"praetor_lake_failing", above(0), ailment{"praetorlakelags", "the lake cannot be written", "the node's log says why"}},
 	{"praetor_lake_lag_seconds", above(3600), ailment{"praetorlakelags", "the lake does not have the last hour", "look at the log of the node that leads"}},
+	{"praetor_certificates_unusable", above(0), ailment{"praetorcertificateunusable", "the files of a certificate cannot be used", "the node's log says why; mend them before the node restarts"}},
 	{"praetor_memory_full", above(0), ailment{"praetormemoryfull", "memory runs short: no writes that need more", "give the node more memory, or delete what nobody uses"}},
 	{"praetor_retention_waits", above(0), ailment{"praetorretentionwaits", "lower limits on what is stored wait, since they would drop much at once", "put the limits back, or start the nodes with a higher --max-drop"}},
 	{"praetor_clock_skew_seconds", func(v float64, _ client.NodeMetrics) bool { return math.Abs(v) > 5 }, ailment{"praetorclockwrong", "the clock is more than 5 seconds off", "mend NTP on this machine"}},
@@ -103,7 +104,7 @@ func (c *doctorCommand) Run(ctx context.Context, env *environment) error {
 			if left < 0 {
 				when = fmt.Sprintf("ended %.0f days ago", -left.Hours()/24)
 			}
-			found = append(found, ailment{"praetorcertificateexpires", "the " + of + " certificate " + when, "write a new one over its file"})
+			found = append(found, ailment{"praetorcertificateexpires", "the " + of + " certificate " + when, "write a new one over its file; if the CA ends then, renew the CA"})
 		}
 	}
 	members := 0

@@ -122,6 +122,14 @@ groups:
           summary: "The {{ $labels.of }} certificate of {{ $labels.instance }} {{ if lt $value 0.0 }}has ended{{ else }}ends in {{ $value | humanizeDuration }}{{ end }}"
           runbook: docs/runbook.md#praetorcertificateexpires
 
+      - alert: PraetorCertificateUnusable
+        expr: praetor_certificates_unusable > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the files of a certificate"
+          runbook: docs/runbook.md#praetorcertificateunusable
+
       - alert: PraetorModelFaulted
         expr: max by (job) (praetor_models_faulted + praetor_optimizations_faulted) > 0
         labels: {severity: critical}

@@ -20,7 +20,7 @@ const expiryInterval = 12 * time.Hour
 // certificates are those that the node shows, by whom they are for.
 type certificates map[string]*certificate.Source
 
-// collectCertificates finds them and makes their metric.
+// collectCertificates finds them and makes their metrics.
 func (a *App) collectCertificates() {
 	all := certificates{}
 	for of, source := range map[string]*certificate.Source{"api": a.server.Certificates(), "nodes": a.engine.Certificates()} {
@@ -30,9 +30,19 @@ func (a *App) collectCertificates() {
 		all[of] = source
 		a.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "praetor_certificate_expiry_timestamp_seconds", ConstLabels: prometheus.Labels{"of": of},
-			Help: "When the certificate ends that is shown to clients (api) or to other nodes (nodes), in Unix seconds.",
+			Help: "When the certificate ends that is shown to clients (api) or to other nodes (nodes), or the nodes' CA if that ends first, in Unix seconds.",
 		}, func() float64 { return float64(source.Current().Expires.Unix()) }))
 	}
+	a.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "praetor_certificates_unusable", Help: "Certificates whose files cannot be used; the log says why. The old ones stay only until a restart.",
+	}, func() (n float64) {
+		for _, source := range all {
+			if !source.Usable() {
+				n++
+			}
+		}
+		return n
+	}))
 	a.certificates.Store(&all)
 }
 
@@ -79,7 +89,7 @@ func (a *App) warnOfExpiry(now time.Time) {
 	for of, source := range *a.certificates.Load() {
 		if m := source.Current(); m.Expires.Sub(now) < ExpiryNotice {
 			a.log.Warn().Str("of", of).Time("expires", m.Expires).
-				Msg("a certificate ends soon: replace its files; they are read again without a restart")
+				Msg("a certificate ends soon, or its CA does: replace the files; they are read again without a restart")
 		}
 	}
 }

@@ -3,10 +3,13 @@
 package certificate
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,19 +21,19 @@ type Files struct {
 	Cert string // the certificate, then any between it and the CA
 	Key  string // its private key
 	CA   string // the CAs whose certificates are accepted; empty: none are asked for
+	// Check says why peers would refuse the certificate, which is the first of chain. It may be nil.
+	Check func(chain []*x509.Certificate, cas *x509.CertPool) error
 }
 
 // Material is what the files hold.
 type Material struct {
 	Certificate tls.Certificate
 	CAs         *x509.CertPool // nil without a CA file
-	// Expires is when the first of the certificate and those between it and the CA
-	// ends.
+	// Expires is when the first of the certificate, its CA and those between them ends.
 	Expires time.Time
-	begins  time.Time // when the last of them does
+	begins  time.Time // when the last of chain does
+	chain   []*x509.Certificate
 }
-
-func (m *Material) valid(at time.Time) bool { return at.After(m.begins) && at.Before(m.Expires) }
 
 // Source is the current content of the files. Its methods may be called from any
 // goroutine.
@@ -59,11 +62,14 @@ func Open(files Files, log zerolog.Logger) (*Source, error) {
 	if err := s.read(); err != nil {
 		return nil, err
 	}
+	if err := s.check(s.current); err != nil {
+		log.Error().Err(err).Msg("the certificate will be refused; replace its files")
+	}
 	return s, nil
 }
 
 // Current returns what the files hold. Files that cannot be read, do not fit together because
-// they are just being replaced, or have ended already leave the old in place.
+// they are just being replaced, or would be refused by peers leave the old in place.
 func (s *Source) Current() *Material {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -72,11 +78,20 @@ func (s *Source) Current() *Material {
 	}
 	stamps, err := s.stat()
 	if err == nil && stamps == s.stamps {
-		s.looked = time.Now()
+		s.looked, s.refused = time.Now(), ""
 		return s.current
 	}
 	s.replace()
 	return s.current
+}
+
+// Usable reports whether the files are good as they are now. If not, the old content may still
+// be in use, but a restart loses it.
+func (s *Source) Usable() bool {
+	err := s.check(s.Current())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return err == nil && s.refused == ""
 }
 
 // Reload reads the files now, whether they have changed or not. An error leaves the
@@ -131,6 +146,7 @@ func (s *Source) read() error {
 		if err != nil {
 			return fmt.Errorf("certificate %s: %w", s.files.Cert, err)
 		}
+		m.chain = append(m.chain, c)
 		if m.Expires.IsZero() || c.NotAfter.Before(m.Expires) {
 			m.Expires = c.NotAfter
 		}
@@ -138,19 +154,57 @@ func (s *Source) read() error {
 			m.begins = c.NotBefore
 		}
 	}
-	if now := time.Now(); s.current != nil && s.current.valid(now) && !m.valid(now) {
-		return fmt.Errorf("certificate %s is valid from %s to %s, and not now", s.files.Cert, m.begins.UTC().Format(time.RFC3339), m.Expires.UTC().Format(time.RFC3339))
-	}
 	if s.files.CA != "" {
-		b, err := os.ReadFile(s.files.CA)
-		if err != nil {
+		if err := m.readCAs(s.files.CA); err != nil {
 			return err
 		}
-		m.CAs = x509.NewCertPool()
-		if !m.CAs.AppendCertsFromPEM(b) {
-			return fmt.Errorf("got no certificate in %s, want those of the CA", s.files.CA)
-		}
+	}
+	if err := s.check(m); err != nil && s.current != nil && s.check(s.current) == nil {
+		return err
 	}
 	s.stamps, s.current = stamps, m
+	return nil
+}
+
+// check says why peers would refuse a certificate now.
+func (s *Source) check(m *Material) error {
+	if now := time.Now(); !now.After(m.begins) || !now.Before(m.Expires) {
+		return fmt.Errorf("certificate %s with its CA is valid from %s to %s, and not now", s.files.Cert, m.begins.UTC().Format(time.RFC3339), m.Expires.UTC().Format(time.RFC3339))
+	}
+	if s.files.Check != nil {
+		if err := s.files.Check(m.chain, m.CAs); err != nil {
+			return fmt.Errorf("certificate %s: %w", s.files.Cert, err)
+		}
+	}
+	return nil
+}
+
+// readCAs reads the accepted CAs. Of those that issued the chain, the one that lasts longest
+// bounds Expires: a renewed CA may be in the file next to its old certificate.
+func (m *Material) readCAs(file string) error {
+	b, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	m.CAs = x509.NewCertPool()
+	if !m.CAs.AppendCertsFromPEM(b) {
+		return fmt.Errorf("got no certificate in %s, want those of the CA", file)
+	}
+	var ends time.Time
+	for block, rest := pem.Decode(b); block != nil; block, rest = pem.Decode(rest) {
+		ca, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			continue // the pool skips it too
+		}
+		issued := func(c *x509.Certificate) bool {
+			return bytes.Equal(c.RawIssuer, ca.RawSubject) && c.CheckSignatureFrom(ca) == nil
+		}
+		if ca.NotAfter.After(ends) && slices.ContainsFunc(m.chain, issued) {
+			ends = ca.NotAfter
+		}
+	}
+	if !ends.IsZero() && ends.Before(m.Expires) {
+		m.Expires = ends
+	}
 	return nil
 }

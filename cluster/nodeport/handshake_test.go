@@ -203,7 +203,7 @@ func TestPortHandshake(t *testing.T) {
 		"same cluster":      {connNode, "n2", func(a, b *Port) { other(a, 1); other(b, 1) }, ""},
 		"cluster not known": {connNode, "n2", func(a, b *Port) { other(a, 1) }, ""},
 		"wrong node":        {connNode, "n3", nil, `got node "n2", want node "n3"`},
-		"wrong cluster":     {connNode, "n2", func(a, b *Port) { other(a, 1); other(b, 2) }, "it belongs to another cluster"},
+		"wrong cluster":     {connNode, "n2", func(a, b *Port) { other(a, 1); other(b, 2) }, "it belongs to another cluster (got cluster 0200"},
 		"unknown kind":      {9, "n2", nil, "it does not know this kind of connection"},
 		"removed there": {connNode, "n2", func(a, b *Port) {
 			b.check = func(string, members.Incarnation) members.Verdict { return members.RemovedData }

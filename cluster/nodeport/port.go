@@ -407,7 +407,7 @@ func (p *Port) judgeAnswer(h Hello, version byte, id, address string, secured *t
 	case h.From == p.self.ID:
 		return refuse(wrongNode, "it has this node's own id %q", h.From)
 	case mine.Known() && h.Cluster.Known() && mine != h.Cluster:
-		return refuse(wrongCluster, "got cluster %x, want cluster %x", h.Cluster, mine)
+		return refuse(wrongCluster, "got cluster %s, want cluster %s", h.Cluster, mine)
 	case h.kind != byte(welcome):
 		return &RefusedError{Peer: h.From, Address: address, why: refusal(h.kind)}
 	}

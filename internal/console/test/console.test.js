@@ -33,7 +33,7 @@ const visit = (name, options, body) => test(name, async () => {
   }
 });
 
-const pages = () => ["today", "models", `models/${shop.logistic.id}`, `models/${shop.bandit.id}`, `models/${shop.marked.id}`, "tests", `tests/${shop.test.id}`, `tests/${shop.optimization.id}`, "play", "play/models", "system"];
+const pages = () => ["today", "models", `models/${shop.logistic.id}`, `models/${shop.bandit.id}`, `models/${shop.marked.id}`, "tests", `tests/${shop.test.id}`, `tests/${shop.optimization.id}`, "customers", "customers/t1", "play", "play/models", "system"];
 const button = (page, name) => page.getByRole("button", { name, exact: true });
 
 for (const [theme, width, role] of [["light", 1280, "admin"], ["dark", 360, "viewer"], ["light", 2560, "editor"]]) {
@@ -149,7 +149,7 @@ const daysAgo = (n) => new Date(Date.now() - n * 86400e3).toISOString();
 
 visit("of offers that are all the same none stands out", {}, async (page) => {
   await answers(page, "same", 10500, (i, random) => ({ offerId: `offer-${i % 150}`, outcome: random() < 0.1 ? "accept" : "dismiss" }));
-  await page.getByText("no offer is surely accepted more than the average").waitFor();
+  await page.getByText("no offer stands out above the average").waitFor();
   assert.doesNotMatch(await page.locator("h1").innerText(), /stands out/);
   assert.equal(await page.locator("svg.interval.more, svg.interval.less").count(), 0);
 });
@@ -200,6 +200,7 @@ visit("the winner of a test becomes the champion, and it is undone there", {}, a
   await page.getByRole("dialog").getByRole("button", { name: "Make New the champion" }).click();
   await page.getByText("champion now").waitFor();
   assert.equal(await champion(), "New");
+  assert.notEqual(await page.evaluate(() => document.activeElement.tagName), "BODY", "the focus is lost");
   await button(page, "Undo: make Old the champion again").click();
   assert.deepEqual(await page.violations(), []);
   await button(page, "Make Old the champion").click();

@@ -43,7 +43,7 @@ const question = (name, key, file, clicks, answer) => test(name, async () => {
 
 const demo = () => node.demo;
 // Whether one stands out there depends on the hour: the week has whole days and a part of today.
-question("which offer should I push?", demo, "today", [], [/answers were a yes/, /surely accepted more than the average|no offer stands out/, "Leads of a partner"]);
+question("which offer should I push?", demo, "today", [], [/answers were a yes/, /stands out above the average/, "Leads of a partner"]);
 question("is my challenger better, and may I stop?", demo, "", ["Tests", "Is naive Bayes as good?"], "Not decided yet: day 7 of 14");
 question("is my other challenger better?", () => shop.keys.admin, "test", ["Tests", "Cards: logistic against Bayes"], "Cards, logistic is better, and you may stop");
 question("what changed last night?", demo, "system", ["System"], /^Logistic regression in Shop offers became champion/);

@@ -2,7 +2,7 @@
 import { h, Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { call, refresh } from "./api";
-import { auc, day, field, list, plural } from "./format";
+import { auc, day, field, list, num, plural } from "./format";
 import { Act, Dialog, Problem } from "./parts";
 
 const spans: [number, string][] = [[1, "a day"], [7, "a week"], [30, "30 days"], [90, "90 days"]];
@@ -13,7 +13,7 @@ export const due = (alert: any): boolean => !alert.snoozedUntil;
 /** Messages in the words of who does not know the field's. */
 const plain: Record<string, (alert: any) => string> = {
   auc_low: (a) => `it hardly tells who says yes from who says no (AUC ${auc(a.value)}, 0.50 is chance)`,
-  one_class: (a) => `${a.message}: all yes, or all no`,
+  one_class: (a) => `all ${num(a.value)} outcomes of the last 7 days are the same, so the yeses or the noes may get lost`,
 };
 
 /** What a model's alerts say, in a sentence or two. Inputs that have moved are named together. */

@@ -100,7 +100,7 @@ export interface Resource<T> {
   again: () => void;
 }
 
-interface Entry { data?: any; error?: ApiError; running: boolean; repeat: boolean; fresh: boolean; first?: Promise<void>; draw: Set<() => void> }
+interface Entry { data?: any; error?: ApiError; running: boolean; repeat: boolean; fresh: boolean; loadedAt?: number; first?: Promise<void>; draw: Set<() => void> }
 const resources = new Map<string, Entry>();
 
 /** The resource of a path. A new one is asked for at once, not only after the page was drawn. */
@@ -125,6 +125,7 @@ async function load(path: string, entry: Entry): Promise<void> {
     try {
       entry.data = path.startsWith("+") ? await all(path.slice(1)) : await call("GET", path);
       entry.error = undefined;
+      entry.loadedAt = Date.now();
     } catch (e) {
       entry.error = e as ApiError;
     }
@@ -159,9 +160,14 @@ export function useGets<T = any>(paths: string[]): Resource<T>[] {
   return entries.map((e, i) => ({ data: e.data, error: e.error, again: () => { void load(paths[i], e); } }));
 }
 
+/** These results cost the node a look at every visitor, and lists ask for many of them. */
+const costly = /^v2\/.*\/results$/, costlyEveryMs = 300e3;
+
 /** Loads again what is on the page. */
 export function refresh(): void {
-  resources.forEach((entry, path) => { if (entry.draw.size) void load(path, entry); });
+  resources.forEach((entry, path) => {
+    if (entry.draw.size && !(costly.test(path) && Date.now() - (entry.loadedAt ?? 0) < costlyEveryMs)) void load(path, entry);
+  });
 }
 
 /** Reads a list to its end, at most `pages` parts of 100. */

@@ -2,7 +2,7 @@
 // under it. Positions are in percent, so nothing is measured and nothing is drawn again on resize.
 import { h, Fragment, type ComponentChildren } from "preact";
 import { pct } from "./format";
-import { wilson } from "./stats";
+import { together, wilson } from "./stats";
 
 /** The end of a scale that has `max` on it: a round number. */
 export function niceMax(max: number): number {
@@ -33,6 +33,7 @@ export function Interval({ value, lower, upper, max, mean, tone = "" }: Interval
     <svg class={"interval " + tone} aria-hidden="true">
       {mean !== undefined && <line class="mean" x1={at(mean / max)} x2={at(mean / max)} y1="15%" y2="85%" />}
       <line class="range" x1={at(lower / max)} x2={at(upper / max)} y1="50%" y2="50%" />
+      {upper > max + 1e-9 && <svg class="beyond" x="100%" y="50%"><path d="M-3 -4L4 0L-3 4Z" /></svg>}
       <circle cx={at(value / max)} cy="50%" r={tone === "less" ? 4 : 4.5} />
       <title>{`${pct(value)}, between ${pct(lower)} and ${pct(upper)}`}</title>
     </svg>
@@ -157,14 +158,17 @@ export function Figures({ what, head, rows }: { what: string; head: string[]; ro
 
 export interface Bin { from: number; to: number; samples: number; positives: number; meanScore: number; rate: number }
 
-export const off = (b: Bin): boolean => {
-  const [lower, upper] = wilson(b.positives, b.samples);
+/** The range of one group among all: with 95 % for each of ten, four of ten good models would have one that is off. */
+const range = (b: Bin, bins: Bin[]) => wilson(b.positives, b.samples, together(bins.length));
+
+export const off = (b: Bin, bins: Bin[]): boolean => {
+  const [lower, upper] = range(b, bins);
   return b.meanScore < lower || b.meanScore > upper;
 };
 
 /** What was scored against what came: dots on the diagonal. */
 export function Calibration({ bins }: { bins: Bin[] }) {
-  const max = niceMax(Math.max(...bins.map((b) => Math.max(b.meanScore, wilson(b.positives, b.samples)[1]))));
+  const max = niceMax(Math.max(...bins.map((b) => Math.max(b.meanScore, range(b, bins)[1]))));
   const x = (v: number) => at(v / max), y = (v: number) => at(1 - v / max);
   return (
     <figure>
@@ -173,9 +177,9 @@ export function Calibration({ bins }: { bins: Bin[] }) {
           {ticks(max).map((t) => <line class="grid" x1="0" x2="100%" y1={y(t)} y2={y(t)} />)}
           <line class="diagonal" x1="0" y1="100%" x2="100%" y2="0" />
           {bins.map((b) => {
-            const [lower, upper] = wilson(b.positives, b.samples);
+            const [lower, upper] = range(b, bins);
             return (
-              <g class={off(b) ? "off" : "on"}>
+              <g class={off(b, bins) ? "off" : "on"}>
                 <line x1={x(b.meanScore)} x2={x(b.meanScore)} y1={y(lower)} y2={y(upper)} />
                 <circle cx={x(b.meanScore)} cy={y(b.rate)} r="4.5" />
                 <title>{`scored ${pct(b.meanScore)}, came ${pct(b.rate)} (${pct(lower)} to ${pct(upper)}), ${b.samples} scores`}</title>
@@ -190,7 +194,7 @@ export function Calibration({ bins }: { bins: Bin[] }) {
       </div>
       <p class="axes" aria-hidden="true">across: scored; up: came</p>
       <Figures what="scores against outcomes" head={["Scored", "Came", "from", "to", "Scores"]}
-        rows={bins.map((b) => [pct(b.meanScore), pct(b.rate), ...wilson(b.positives, b.samples).map(pct), b.samples])} />
+        rows={bins.map((b) => [pct(b.meanScore), pct(b.rate), ...range(b, bins).map(pct), b.samples])} />
     </figure>
   );
 }

@@ -23,7 +23,7 @@ export function sentence(type: string, d: any, names: Map<string, string>): stri
     case "experiment.promotion_refused": return `Test ${test} could not promote its winner: ${d.reason}`;
     case "alert.opened": return `${model}: ${d.message}`;
     case "alert.snoozed": return d.snoozedUntil ? `${model}: the alert “${d.message}” is snoozed until ${day(d.snoozedUntil)}` : `${model}: the alert “${d.message}” is due again`;
-    case "alert.closed": return `${model}: good again (${words(d.rule)})`;
+    case "alert.closed": return `${model}: ${d.closedBecause === "idle" ? "an alert ended, as it was paused or archived" : d.closedBecause === "deleted" ? "an alert ended, as it was deleted" : "good again"} (${words(d.rule)})`;
     case "webhook.disabled": return `The webhook to ${d.host} was disabled: ${d.reason}`;
     default: return `${type} ${model ?? d.experimentName ?? ""}`;
   }
@@ -39,8 +39,9 @@ export function summary(events: any[], names: Map<string, string>): string {
   const ended = of("experiment.status_changed").filter((d) => d.status === "completed"), trained = last(of("model.trained"), "modelId");
   return [
     some(last(of("registry.champion_changed"), "family").filter((d) => d.modelId), (d) => `${name(d)} in ${d.family}`, "models", "became champion"),
+    some(last(of("registry.champion_changed"), "family").filter((d) => !d.modelId), (d) => d.family, "families", "lost the champion"),
     some(ended, (d) => `the test “${d.experimentName}”`, "tests", "ended"),
-    some(last(of("alert.opened"), "modelId"), name, "models", "needed attention"),
+    some(last(of("alert.opened").filter((d) => d.severity !== "info"), "modelId"), name, "models", "needed attention"),
     some(trained, name, "models", trained.length > 1 ? "were trained" : "was trained"),
   ].filter(Boolean).join("; ");
 }

@@ -23,6 +23,14 @@ export const auc = (value: number | null | undefined): string => (value == null 
 export const value = (v: unknown): string =>
   typeof v === "number" ? (Number.isInteger(v) ? (v < 0 ? minus : "") + num(Math.abs(v)) : Number(v.toPrecision(4)).toString()) : String(v);
 
+/** A reward or a worth, in the tenant's own unit. */
+export const amount = (n: number | null | undefined): string =>
+  n == null ? "–" : (n < 0 ? minus : "") + (Math.abs(n) >= 1000 ? num(Math.abs(n)) : n && Math.abs(n) < 0.1 ? Math.abs(n).toPrecision(2) : Math.abs(n).toFixed(2));
+
+/** fee 95, kind premium */
+export const pairs = (attributes: object): string =>
+  Object.entries(attributes).map(([name, v]) => `${field(name)} ${typeof v === "number" ? Number(v.toFixed(4)) : v}`).join(", ");
+
 export const plural = (n: number, one: string, many = one + "s"): string => `${num(n)} ${n === 1 ? one : many}`;
 
 const months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
@@ -68,7 +76,7 @@ const types: Record<string, string> = {
 export const modelType = (type: string): string => types[type] ?? type.replaceAll("_", " ");
 
 /** credit_score → credit score */
-export const field = (name: string): string => name.replaceAll("_", " ");
+export const field = (name: string): string => (name === "channel.id" ? "channel" : name.replaceAll("_", " "));
 
 export const list = (words: string[]): string =>
   words.length < 2 ? words.join("") : words.slice(0, -1).join(", ") + " and " + words[words.length - 1];

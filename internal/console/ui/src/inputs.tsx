@@ -18,7 +18,7 @@ export function Inputs({ path }: { path: string }) {
   const [open, setOpen] = useState("");
   return (
     <Panel title="What it looks at" note="inputs by how much each tells alone" of={report} rows={8}>
-      {(d) => !d.predictors.length ? <p class="quiet">No answer has attributes yet.</p> : (
+      {(d) => !d.predictors.length ? <p class="quiet">No answer with attributes is counted yet. Where silence is a no, answers count when their reward window is over.</p> : (
         <Scroll label="Inputs">
           <table>
             <thead><tr><th scope="col">Input</th><th scope="col" class="n">AUC alone</th><th scope="col" class="chart">Yes, by value; as wide as it is common</th><th scope="col" class="wide">Since training</th></tr></thead>
@@ -64,7 +64,7 @@ function Bins({ bins, mean, total }: { bins: any[]; mean: number; total: any }) 
 const Values = ({ bins, what }: { bins: any[]; what: string }) => (
   <table class="inner">
     <caption class="sr">Values of {what}</caption>
-    <thead><tr><th scope="col">{what}</th><th scope="col" class="n">Yes</th><th scope="col" class="n">Trained on</th><th scope="col" class="n">Share then</th><th scope="col" class="n">Share in the last day</th></tr></thead>
+    <thead><tr><th scope="col">{what}</th><th scope="col" class="n">Yes</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Share then</th><th scope="col" class="n">Share in the last day</th></tr></thead>
     <tbody>{bins.map((b) => <tr><th scope="row">{binName(b)}</th><td class="n">{pct(b.propensity)}</td><td class="n">{num(b.samples)}</td><td class="n">{pct(b.share)}</td><td class="n">{pct(b.recentShare)}</td></tr>)}</tbody>
   </table>
 );

@@ -9,10 +9,11 @@ import { Model } from "./model";
 import { Tests } from "./tests";
 import { Test } from "./test";
 import { leaveSandbox } from "./crowd";
+import { Customers } from "./customer";
 import { Play } from "./play";
 import { System } from "./system";
 
-const pages = [["today", "Today"], ["models", "Models"], ["tests", "Tests"], ["play", "Play"], ["system", "System"]];
+const pages = [["today", "Today"], ["models", "Models"], ["tests", "Tests"], ["customers", "Customers"], ["play", "Play"], ["system", "System"]];
 
 /** #/models/model_1 → ["models", "model_1"] */
 const route = (): string[] => {
@@ -155,6 +156,7 @@ function view([page, id]: string[]) {
   switch (page) {
     case "models": return id ? <Model key={id} id={id} /> : <Models />;
     case "tests": return id ? <Test key={id} id={id} /> : <Tests />;
+    case "customers": return <Customers key={id} id={id} />;
     case "play": return <Play view={id} />;
     case "system": return <System />;
     default: return <Today />;

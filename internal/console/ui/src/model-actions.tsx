@@ -23,7 +23,7 @@ export function Actions({ model }: { model: any }) {
       {model.registryStatus !== "champion" && <Act needs="admin" kind="main" onClick={() => setAsked("promote")}>Make champion</Act>}
       {undo && model.registryStatus === "champion" && <Act needs="admin" onClick={() => setAsked("undo")}>Undo</Act>}
       {trained(model.modelType) && <Train path={path} model={model} />}
-      {paused ? <Act needs="editor" onClick={resume}>Resume</Act> : <Act needs="editor" onClick={() => setAsked("pause")}>Pause</Act>}
+      {paused ? <Act needs="editor" onClick={resume}>Resume</Act> : model.status !== "archived" && <Act needs="editor" onClick={() => setAsked("pause")}>Pause</Act>}
       {model.modelType !== "scorecard" && <Act needs="editor" onClick={() => setAsked("reset")}>Reset learning</Act>}
       <Act needs="editor" onClick={() => setAsked("delete")}>Delete</Act>
       {error && <Problem error={error} />}
@@ -67,7 +67,7 @@ function Train({ path, model }: { path: string; model: any }) {
   return (
     <span class="act">
       {running ? <span class="act"><progress aria-label={`Training of ${model.name}`} max="1" value={job.data?.progress ?? 0} /><Act needs="editor" onClick={cancel}>Cancel the training</Act></span> : <Act needs="editor" onClick={start}>Train</Act>}
-      {id && job.data && !running && <small role="status">{job.data.status === "succeeded" ? `trained, AUC ${auc(job.data.metrics?.auc)}` : job.data.error?.message ?? job.data.status}</small>}
+      {id && job.data && !running && <small role="status">{job.data.status === "succeeded" ? `trained${job.data.metrics?.auc == null ? "" : `, AUC ${auc(job.data.metrics.auc)}`}` : job.data.error?.message ?? job.data.status}</small>}
       {error && <Problem error={error} />}
     </span>
   );
@@ -118,7 +118,7 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
   };
   return (
     <Dialog title={`Make ${model.name} the champion?`} confirm={breaches ? "Make it the champion all the same" : `Make ${model.name} the champion`} danger={!!breaches} close={close} run={run}>
-      <p>From now on all of <em>{model.family}</em> get it. {champion ? `${champion.name} becomes a challenger, and a test between them ends. You can make it the champion again.` : "The family has no champion now."}</p>
+      <p>From now on all of <em>{model.family}</em> get it. {champion ? `${champion.name} becomes a challenger, and a test with it as the champion ends. You can make it the champion again.` : "The family has no champion now."}</p>
       <Compare models={[...(champion ? [{ id: champion.modelId, name: champion.name }] : []), model]} />
       {breaches && <ul>{breaches.map((b) => <li>{signal(b.signal)}: {b.value.toFixed(2)}, the limit is {b.threshold.toFixed(2)}</li>)}</ul>}
     </Dialog>

@@ -21,16 +21,16 @@ export function Model({ id }: { id: string }) {
   return (
     <div>
       <p class="back"><a href="#/models">Models</a></p>
-      <Answer sub={<span>{role(m.registryStatus)} in “{m.family}”, {summary(m, monitoring.data)}</span>} actions={<Actions model={m} />}>{state(m, alerts.filter(due))}</Answer>
+      <Answer sub={<span>{role(m.registryStatus)} in “{m.family}”, {summary(m, monitoring.data)}</span>} actions={<Actions model={m} />}>{state(m, monitoring.data)}</Answer>
       {m.fault && <p class="problem">It could not apply entry {num(m.fault.index)} of the log: {m.fault.reason}. Restore a version or reset its learning to bring it back.</p>}
       {alerts.length > 0 && <ul class="needs">{alike(alerts).map(([a, ...more]) => (
         <li><Marked as={a.severity as Mark} /><div><strong class="text">{told([a, ...more])}</strong><p>Since {day(a.since)}. Good when {a.goodWhen}. {!due(a) && snoozed(a)}</p></div><span class="does"><Snooze alerts={[a, ...more]} /></span></li>
       ))}</ul>}
       <div class="model">
         <Panel title="Does what it promises come?" note={monitoring.data && promise(monitoring.data.total.calibration)} of={monitoring}>
-          {(d) => d.total.calibration.length ? <Calibration bins={d.total.calibration} /> : <p class="quiet">No score of the last 28 days was followed by an answer yet.</p>}
+          {(d) => d.total.calibration.length ? <Calibration bins={d.total.calibration} /> : <p class="quiet">Not known: no score of the last 28 days is counted with its answer. That takes a minute or, where silence is a no, until the reward window is over.</p>}
         </Panel>
-        {bandit ? <Arms bandit={bandit} /> : <Inputs path={path} />}
+        {bandit ? <Arms bandit={bandit} contextual={m.modelType === "contextual_bandit"} /> : <Inputs path={path} />}
       </div>
       <div class="halves">
         <Panel title="Accepted by day" note="with the range that chance explains" of={monitoring}>
@@ -41,8 +41,8 @@ export function Model({ id }: { id: string }) {
         <Panel title="Does it order customers rightly?" note="AUC of the scores by day: 0.5 is chance" of={monitoring}>
           {(d) => {
             const days = [...d.days].reverse(), known = days.filter((x: any) => x.auc != null);
-            if (!known.length) return <p class="quiet">Not known: it needs scores that answers followed, both yes and no.</p>;
-            if (known.length === 1) return <p class="quiet">{auc(known[0].auc)} on {day(known[0].date)}. Other days have no scores that answers followed.</p>;
+            if (!known.length) return <p class="quiet">Not known: it needs scores that are counted with their answers, both yes and no.</p>;
+            if (known.length === 1) return <p class="quiet">{auc(known[0].auc)} on {day(known[0].date)}. Of other days it is not known.</p>;
             const shown = days.slice(days.indexOf(known[0]));
             return <Lines what="AUC by day" min={0.4} max={1} show={auc} labels={shown.map((x: any) => day(x.date))} lines={[{ name: "AUC", values: shown.map((x: any) => x.auc) }]} />;
           }}
@@ -65,12 +65,15 @@ function alike(alerts: any[]): any[][] {
   return [...groups.values()];
 }
 
-function state(m: any, alerts: any[]): string {
+function state(m: any, monitoring: any): string {
   if (m.fault) return `${m.name} is out of service`;
   if (m.status === "paused") return `${m.name} is paused`;
   if (m.status === "archived") return `${m.name} is archived`;
-  const alert = worst(alerts);
+  if (!monitoring) return m.name;
+  const alert = worst(monitoring.alerts.filter(due));
   if (alert && alert.severity !== "info") return `${m.name} needs attention`;
+  if (monitoring.alerts.some((a: any) => a.severity !== "info")) return `${m.name} has a snoozed alert`;
+  if (!monitoring.total.responses) return `${m.name} has no answers to be judged by`;
   return `${m.name} is fine`;
 }
 
@@ -79,13 +82,13 @@ function summary(m: any, monitoring: any): string {
   if (m.trainingSamples) parts.push(`trained on ${plural(m.trainingSamples, "answer")}`);
   let text = parts.join(", ") + ".";
   const measured = monitoring?.total.auc ?? m.metrics?.auc;
-  if (measured != null) text += ` It orders customers rightly in ${Math.round(measured * 100)} of 100 pairs (AUC ${auc(measured)}).`;
+  if (measured != null) text += ` ${monitoring?.total.auc != null ? "It orders" : "By its stored metrics, it orders"} customers rightly in ${Math.round(measured * 100)} of 100 pairs (AUC ${auc(measured)}).`;
   if (monitoring?.total.responses) text += ` ${pct(monitoring.total.rate)} of ${plural(monitoring.total.responses, "answer")} were a yes in 28 days.`;
   return text;
 }
 
 function promise(bins: any[]): string {
-  const wrong = bins.filter(off).length;
+  const wrong = bins.filter((b) => off(b, bins)).length;
   return !bins.length ? "" : wrong ? `${wrong} of ${bins.length} groups ${wrong === 1 ? "is" : "are"} off` : "yes, as far as chance lets one see";
 }
 
@@ -94,7 +97,7 @@ const because: Record<string, string> = {
 };
 
 /** The arms of a bandit: what it believes of each, and how often it shows them. */
-function Arms({ bandit }: { bandit: any }) {
+function Arms({ bandit, contextual }: { bandit: any; contextual: boolean }) {
   const max = niceMax(Math.max(...bandit.arms.map((a: any) => a.upper), 0));
   const v = bandit.verdict;
   return (
@@ -112,6 +115,7 @@ function Arms({ bandit }: { bandit: any }) {
           ))}</tbody>
         </table>
       </Scroll>}
+      {bandit.arms.length > 1 && <p class="quiet">Best means accepted most, by all who got it. The bandit may rightly show another offer: one that is worth more{contextual && ", or that suits the customer better"}.</p>}
     </section>
   );
 }

@@ -9,19 +9,24 @@ export const role = (status: string) => (status === "champion" ? <span class="ch
 /** The severity of the worst alert. */
 export const worst = (alerts: any[]): any => ["critical", "warning", "info"].map((s) => alerts.find((a) => a.severity === s)).find(Boolean);
 
+/** Why a model gives no scores; empty if it does. */
+export const stopped = (m: any): string => (m.fault ? "out of service" : ["paused", "archived"].includes(m.status) ? m.status : "");
+
+const severity = (m: any): Mark | "" => (m.fault || (m.registryStatus === "champion" && stopped(m)) ? "critical" : m.severity);
+
 const rank = ["champion", "challenger", "draft", "archived"];
 
 export function Models() {
   const monitoring = useGet<any>("v1/monitoring?days=14");
   // By family, as the API orders them, and the champion first.
   const models: any[] = [...(monitoring.data?.data ?? [])].sort((a, b) => a.family.localeCompare(b.family) || rank.indexOf(a.registryStatus) - rank.indexOf(b.registryStatus));
-  const troubled = models.filter((m) => m.fault || m.severity).length;
+  const troubled = models.filter(severity).length;
   const families = new Set(models.map((m) => m.family)).size, champions = models.filter((m) => m.registryStatus === "champion").length;
   const { rows, filter, more } = useRows(models, (m) => `${m.name} ${m.modelKey} ${m.family} ${m.modelType} ${m.registryStatus}`, "a model");
   return (
     <div>
       {monitoring.data && <Answer sub={models.length > 0 && `${plural(families, "family", "families")}, ${champions} with a champion. Figures are of the last 14 days.${models.some((m) => m.auc != null) ? " AUC says how often a yes had a higher score than a no: 0.50 is chance, 1 is always." : ""}`}>
-        {!models.length ? "There are no models yet" : troubled ? `${troubled} of ${plural(models.length, "model")} ${troubled === 1 ? "needs" : "need"} attention` : models.length === 1 ? "The only model is fine" : `All ${num(models.length)} models are fine`}
+        {!models.length ? "There are no models yet" : troubled ? `${troubled} of ${plural(models.length, "model")} ${troubled === 1 ? "needs" : "need"} attention` : models.length === 1 ? "No alert is due for the only model" : `No alert is due for the ${num(models.length)} models`}
       </Answer>}
       <Panel of={monitoring} rows={8}>
         {filter}
@@ -37,12 +42,12 @@ export function Models() {
                 <tr key={m.modelId} class={same ? "same" : ""}>
                   <td class="wide strong">{same ? <span class="sr">{m.family}</span> : m.family}</td>
                   <th scope="row"><a href={`#/models/${m.modelId}`}>{m.name}</a></th>
-                  <td>{m.status === "paused" ? <span class="quiet">{m.registryStatus}, paused</span> : role(m.registryStatus)}</td>
-                  <td>{m.fault ? <Marked as="critical" /> : m.severity ? <Marked as={m.severity as Mark} /> : <span class="quiet">nothing</span>}</td>
+                  <td>{stopped(m) && stopped(m) !== m.registryStatus ? <span class="quiet">{m.registryStatus}, {stopped(m)}</span> : role(m.registryStatus)}</td>
+                  <td>{severity(m) ? <Marked as={severity(m) as Mark} /> : <span class="quiet">nothing</span>}</td>
                   <td class="n">{num(m.responses)}</td>
                   <td class="n strong">{pct(m.rate)}</td>
                   <td class="n wide">{auc(m.auc)}</td>
-                  <td class="wide quiet">{m.drifted.length ? `${field(m.drifted[0])}${m.drifted.length > 1 ? ` and ${m.drifted.length - 1} more` : ""} moved` : m.lastTrainedAt ? "as trained" : ""}</td>
+                  <td class="wide quiet">{m.drifted.length ? `${field(m.drifted[0])}${m.drifted.length > 1 ? ` and ${m.drifted.length - 1} more` : ""} moved` : m.lastTrainedAt ? "no move seen" : ""}</td>
                   <td class="wide quiet">{modelType(m.modelType)}</td>
                 </tr>
               );

@@ -96,14 +96,20 @@ export function useRows<T>(items: T[], text: (item: T) => string, what: string):
   };
 }
 
+const focusPage = () => document.getElementById("main")?.focus({ preventScroll: true });
+
 interface ActProps { needs: string; onClick: () => unknown; children: ComponentChildren; kind?: "" | "main" | "danger"; disabled?: boolean; label?: string; inRow?: boolean }
 
 /** A button that says which role it needs, to who has not got it. In the rows of a table the head of
  *  the column says it for all: ActionsHead. */
 export function Act({ needs, onClick, children, kind = "", disabled, label, inRow }: ActProps) {
-  const can = useCan(needs);
+  const can = useCan(needs), box = useRef<HTMLSpanElement>(null);
+  useLayoutEffect(() => { // an action often removes its own button
+    const element = box.current!;
+    return () => { if (element.contains(document.activeElement)) focusPage(); };
+  }, []);
   return (
-    <span class="act">
+    <span class="act" ref={box}>
       <button type="button" class={kind} disabled={!can || disabled} aria-label={label && !can ? `${label}, needs the role ${needs}` : label} onClick={() => void onClick()}>{children}</button>
       {!can && !inRow && <small>needs {needs}</small>}
     </span>
@@ -136,6 +142,7 @@ export function Dialog({ title, children, confirm, danger, type, run, close, lea
     try {
       await run();
       dialog.current?.close();
+      if (document.activeElement === document.body || dialog.current?.contains(document.activeElement)) focusPage();
       if (!leaves) refresh();
     } catch (problem) {
       setError(problem as Error);

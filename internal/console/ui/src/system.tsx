@@ -17,12 +17,13 @@ export function System() {
   // A new champion is an event of its family, and one of each of the two models.
   const happened: any[] | undefined = events.data?.data.filter((e: any) => e.type !== "registry.status_changed" || ![e.data.status, e.data.previousStatus].includes("champion"));
   const recent = happened?.filter((e) => e.timestamp >= since);
-  const news = recent && <span>Since yesterday, 18:00 UTC: <span class="ink">{summary(recent, names) || "nothing that customers or you would notice"}.</span></span>;
+  const cutOff = events.data?.data.length >= 100 && events.data.data.every((e: any) => e.timestamp >= since);
+  const news = recent && <span>{cutOff ? "In the last 100 events" : "Since yesterday, 18:00 UTC"}: <span class="ink">{summary(recent, names) || "no new champion, ended experiment, warning or trained model"}.</span></span>;
   const nodes = admin ? <Panel title="Nodes" of={cluster}>{(d) => <Nodes cluster={d} />}</Panel> : <p class="quiet">All changes with what was there before, nodes and webhooks: this needs admin.</p>;
   const ill = c && healthy < c.nodes.length; // then it comes first
   return (
     <div>
-      {!c && (cluster.error || !admin) ? <Answer sub={news}>{!recent ? "What changed" : `${recent.length ? plural(recent.length, "change") : "No changes"} since yesterday`}</Answer> : !c ? <Waiting rows={2} /> :
+      {!c && (cluster.error || !admin) ? <Answer sub={news}>{!recent ? "What changed" : `${cutOff ? "At least " : ""}${recent.length ? plural(recent.length, "change") : "No changes"} since yesterday`}</Answer> : !c ? <Waiting rows={2} /> :
         <Answer sub={news}>
           {c.leader ? `${c.leader} leads` : "No node leads, so changes wait"}, {healthy === c.nodes.length ? (healthy === 1 ? "and it is healthy" : `all ${healthy} nodes are healthy`) : `${healthy} of ${c.nodes.length} nodes are healthy`}
         </Answer>}
@@ -90,7 +91,7 @@ function Changes({ events, happened, names, since }: { events: Resource<any>; ha
   const recent = entries.filter((e) => e.at >= since).reduce((n, e) => n + e.times!, 0);
   return (
     <section>
-      <h2>What changed <small>{recent ? `${plural(recent, "change")} since yesterday, 18:00 UTC` : "nothing since yesterday, 18:00 UTC"}</small></h2>
+      <h2>What changed <small>{recent ? `${audit.data?.logs.length >= 100 || events.data?.data.length >= 100 ? "at least " : ""}${plural(recent, "change")} since yesterday, 18:00 UTC` : "nothing since yesterday, 18:00 UTC"}</small></h2>
       {audit.error && <Problem error={audit.error} again={audit.again} />}
       <ol class="timeline">
         {entries.slice(0, 100).map((e, i) => (
@@ -157,7 +158,7 @@ function Jobs() {
   const shownJobs = (jobs.data?.data ?? []).filter((j: any) => j.status !== "succeeded").slice(0, 20);
   return (
     <Panel title="Jobs" note="running, failed or cancelled" of={jobs}>
-      {() => !shownJobs.length ? <p class="quiet">None. All trainings since the nodes started went well.</p> : <Scroll label="Jobs"><table>
+      {() => !shownJobs.length ? <p class="quiet">None among the latest trainings of models.</p> : <Scroll label="Jobs"><table>
         <thead><tr><th scope="col">Model</th><th scope="col">State</th><th scope="col">Why</th><th scope="col">Started</th></tr></thead>
         <tbody>{shownJobs.map((j: any) => <tr><th scope="row"><a href={`#/models/${j.modelId}`}>{j.modelId}</a></th><td>{j.status}{j.status === "running" && ` ${Math.round(j.progress * 100)}\u202f%`}</td><td>{j.error?.message ?? ""}</td><td class="quiet"><When at={j.createdAt} /></td></tr>)}</tbody>
       </table></Scroll>}
@@ -173,7 +174,7 @@ function Webhooks() {
     <Panel title="Webhooks" note="that fail or are disabled" of={hooks}>
       {(d) => {
         const failing = d.data.filter((w: any) => !w.enabled || w.delivery.consecutiveFailures);
-        return !failing.length ? <p class="quiet">{d.data.length ? "None. Every event is delivered." : "There are none."}</p> : <Scroll label="Webhooks"><table>
+        return !failing.length ? <p class="quiet">{d.data.length ? "None fails." : "There are none."}</p> : <Scroll label="Webhooks"><table>
           <thead><tr><th scope="col">To</th><th scope="col">State</th><th scope="col" class="n">Waiting</th><th scope="col">To look at it</th></tr></thead>
           <tbody>{failing.map((w: any) => <tr><th scope="row">{w.url}</th><td>{w.enabled ? `fails: ${w.delivery.lastFailure?.reason ?? `status ${w.delivery.lastFailure?.status}`}` : `disabled${w.disabledReason ? `, ${w.disabledReason}` : ""}`}</td><td class="n">{num(w.delivery.pending)}</td><td><Command>{`praetor webhooks test ${w.id}`}</Command></td></tr>)}</tbody>
         </table></Scroll>;

@@ -3,7 +3,7 @@ import { h } from "preact";
 import { useGet, useGets } from "./api";
 import { plural } from "./format";
 import { Answer, Panel, Problem, Scroll, useRows, Waiting, When } from "./parts";
-import { conclusion, lift, sure, useNames } from "./verdict";
+import { conclusion, finding, mostResults, useNames } from "./verdict";
 
 interface Row { id: string; name: string; kind: string; state: string; running: boolean; at: string; item: any }
 
@@ -21,11 +21,15 @@ export function Tests() {
   const begun = list.rows.filter((r) => r.kind === "experiment" && r.state !== "draft"), names = useNames();
   const results = useGets(begun.map((r) => `v1/experiments/${r.id}/results`));
   const verdicts = new Map(begun.map((r, i) => [r.id, results[i].data ? conclusion(r.item, results[i].data, names) : results[i].error && { answer: results[i].error!.message, decided: false }]));
-  const decided = list.rows.filter((r) => r.running && (verdicts.get(r.id)?.decided || r.item.summary?.confidence >= sure)).length;
+  const optimized = list.rows.filter((r) => r.kind === "optimization");
+  const lifts = useGets(optimized.slice(0, mostResults).map((r) => `v2/optimizations/${r.id}/results`));
+  optimized.forEach((r, i) => { if (!lifts[i] || lifts[i].data || lifts[i].error) verdicts.set(r.id, finding(r.item, lifts[i]?.data)); });
+  const known = rows.every((r) => !r.running || verdicts.get(r.id));
+  const decided = list.rows.filter((r) => r.running && verdicts.get(r.id)?.decided).length;
   return (
     <div>
       <Answer sub="An experiment compares models, an optimization variants of a page or a mail.">
-        {!complete ? "Tests" : !rows.length ? "No tests yet" : !running ? "No test is running" : `${plural(running, "test")} ${running === 1 ? "is" : "are"} running, ${decided || "none"} ${decided > 1 ? "are" : "is"} decided`}
+        {!complete ? "Tests" : !rows.length ? "No tests yet" : !running ? "No test is running" : `${plural(running, "test")} ${running === 1 ? "is" : "are"} running${known ? `, ${decided || "none"} ${decided > 1 ? "are" : "is"} decided` : ""}`}
       </Answer>
       {optimizations.error && <Problem error={optimizations.error} again={optimizations.again} />}
       <Panel of={experiments}>
@@ -36,13 +40,14 @@ export function Tests() {
             <tbody>{list.rows.map((r) => (
               <tr>
                 <th scope="row"><a href={`#/tests/${r.id}`}>{r.name}</a></th>
-                <td>{r.kind === "optimization" ? lift(r.item.summary) : r.state === "draft" ? <span class="quiet">not started</span> : verdicts.get(r.id)?.answer ?? "…"}</td>
+                <td>{r.state === "draft" ? <span class="quiet">not started</span> : verdicts.get(r.id)?.answer ?? "…"}</td>
                 <td class="wide quiet">{r.kind}</td><td class={r.running ? "" : "quiet"}>{r.state}</td><td class="wide quiet"><When at={r.at} /></td>
               </tr>
             ))}</tbody>
           </table>
         </Scroll> : <p class="quiet">To compare a model with the champion of its family: <code>praetor experiments create</code></p>}
         {list.more}
+        {optimizations.data?.total > 100 && <p class="quiet">Only 100 of {optimizations.data.total} optimizations are listed.</p>}
       </Panel>
     </div>
   );

@@ -7,8 +7,8 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { average, change, contacts, differ, share, together, wilson, type Count } from "./stats";
-import { worst } from "./models";
-import { conclusion, ends } from "./verdict";
+import { stopped, worst } from "./models";
+import { conclusion, ends, finding, mostResults } from "./verdict";
 
 interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number }
 interface Offer extends Figures { offerId: string; name: string; categoryId: string; previous: Figures }
@@ -67,6 +67,7 @@ function Compared({ total, previous, days }: Offers) {
     const causes = (offers?.data ?? []).filter((o) => differ(o, o.previous, z) && lost(o) > 0).sort((a, b) => lost(b) - lost(a)).slice(0, 2);
     return <span>{text}<span class="ink">Since {day(days[turn.days - 1].date)} it is {pct(share(turn.since))}, before it was {pct(share(turn.before))}{causes.length > 0 && `: ${list(causes.map((o) => `${o.name} ${fell ? "fell" : "rose"} from ${pct(share(o.previous))} to ${pct(share(o))}`))}`}.</span></span>;
   }
+  if (!n) return <span>{text}The week before, {pct(previous.rate)} were a yes.</span>;
   if (!previous.responses) return <span>{text}There are no answers from the week before.</span>;
   return <span>{text}The week before it was {pct(previous.rate)}: {differ(total, previous) ? "more than chance explains" : "chance may explain the difference"}.</span>;
 }
@@ -78,7 +79,7 @@ export function ByDay({ days }: { days: (Count & { date: string; rate: number | 
     lines={[{ name: "Accepted", values: shown.map((x) => x.rate), lower: bands.map((b) => b[0]), upper: bands.map((b) => b[1]) }]} />;
 }
 
-const orders: [string, string][] = [["best", "surely accepted most"], ["worst", "surely accepted least"], ["responses", "most answers"], ["name", "name"]];
+const orders: [string, string][] = [["best", "accepted most, allowing for chance"], ["worst", "accepted least, allowing for chance"], ["responses", "most answers"], ["name", "name"]];
 
 /** Offers by how often they are accepted. Colour is for what chance does not explain. */
 function Works() {
@@ -95,7 +96,7 @@ function Works() {
   return (
     <section>
       <div class="head">
-        <h2>What works <small>{winner ? `${winner.name} is surely accepted more than the average` : shown.pagination.total > 1 && "no offer is surely accepted more than the average"}</small></h2>
+        <h2>What works <small>{winner ? `${winner.name} stands out above the average` : shown.pagination.total > 1 && "no offer stands out above the average"}</small></h2>
         {shown.data.length > 8 && <label class="inline">Order <select value={order} onChange={(e) => setOrder(e.currentTarget.value)}>{orders.map(([id, name]) => <option value={id}>{name}</option>)}</select></label>}
       </div>
       <Scroll label="What works">
@@ -109,7 +110,7 @@ function Works() {
         </table>
       </Scroll>
       {without.length > 0 && <p class="quiet">The average leaves out {list(without.map((o) => o.name))}: there are no noes, or the share is far from last week's. Check that all answers arrive.</p>}
-      <p class="quiet">Offers are shown to different customers. What one of them would rather have, <a href="#/play">Play</a> says.</p>
+      <p class="quiet">The ranges count each answer as another customer. If the same customers answer again and again, chance explains more than they show. Offers are shown to different customers. What one of them would rather have, <a href="#/play">Play</a> says.</p>
     </section>
   );
 }
@@ -124,7 +125,7 @@ function Rows({ offers, order, max, mean }: { offers: Offers; order: string; max
         <tr key={o.offerId + "/" + o.categoryId}>
           <th scope="row">{o.name} <small>{remark(o, offers, mean)}</small></th>
           <td class="wide quiet">{o.categoryId}</td>
-          <td class="n">{num(o.responses)}</td>
+          <td class="n">{num(o.responses)}{o.impressions > o.responses && <small> of {num(o.impressions)} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
           <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={mean} tone={tone(o, offers, mean)} />}
             <span class="sr">{range(o, offers).map(pct).join(" to ")}</span></td>
@@ -137,8 +138,8 @@ function Rows({ offers, order, max, mean }: { offers: Offers; order: string; max
 }
 
 function moved(o: Offer, all: Offers) {
-  if (!contacts(o.previous)) return <span class="quiet">new</span>;
-  return o.rate != null && differ(o, o.previous, together(all.pagination.total)) ? points(o.rate - o.previous.rate!) : <span class="quiet">as before</span>;
+  if (!contacts(o.previous) || o.rate == null) return <span class="quiet">–</span>;
+  return differ(o, o.previous, together(all.pagination.total)) ? points(o.rate - o.previous.rate!) : <span class="quiet">no clear change</span>;
 }
 
 function remark(o: Offer, all: Offers, mean: number): string {
@@ -156,7 +157,10 @@ function Needs() {
   const families = useGet<any[]>("+v1/families");
   const experiments = useGet<any[]>("+v1/experiments");
   const jobs = useGet("v1/jobs?limit=100");
-  const running = (experiments.data ?? []).filter((e) => e.status === "active").slice(0, 20);
+  const models = useGet("v1/monitoring?days=1"), optimizations = useGet("v2/optimizations?limit=100");
+  const active = (experiments.data ?? []).filter((e) => e.status === "active"), running = active.slice(0, mostResults);
+  const live: any[] = (optimizations.data?.optimizations ?? []).filter((o: any) => o.status === "live");
+  const lifts = useGets(live.slice(0, mostResults).map((o) => `v2/optimizations/${o.id}/results`));
   const results = useGets(running.map((e) => `v1/experiments/${e.id}/results`));
   const needs: Need[] = [];
   const members: any[] = (families.data ?? []).flatMap((f) => f.members.map((m: any) => ({ ...m, family: f.family })));
@@ -169,9 +173,10 @@ function Needs() {
   }
   running.forEach((e, i) => {
     const verdict = results[i].data && conclusion(e, results[i].data, names);
-    if (!(verdict?.decided || verdict?.broken || Date.now() >= ends(e))) return;
-    needs.push({ mark: "decide", title: e.name, text: verdict ? `${verdict.answer}. ${verdict.text}` : "Its planned days are over.", link: `#/tests/${e.id}`, action: "Decide" });
+    if (!(verdict?.decided || verdict?.broken || verdict?.harmful || Date.now() >= ends(e))) return;
+    needs.push({ mark: verdict?.harmful ? "warning" : "decide", title: e.name, text: verdict ? `${verdict.answer}. ${verdict.text}` : "Its planned days are over.", link: `#/tests/${e.id}`, action: "Decide" });
   });
+  needs.push(...live.flatMap((o, i) => ofOptimization(o, lifts[i]?.data)), ...(models.data?.data ?? []).flatMap((m: any) => ofModel(m, active)));
   for (const f of families.data ?? []) {
     if (!f.champion && f.members.some((m: any) => m.registryStatus === "challenger")) {
       needs.push({ mark: "warning", title: f.family, text: "The family has challengers and no champion: nobody can ask it for a score.", link: `#/models/${f.members[0].modelId}`, action: "Choose one" });
@@ -181,7 +186,7 @@ function Needs() {
     needs.push({ mark: "warning", title: "A training failed", text: j.error?.message ?? "The job says no reason.", link: `#/models/${j.modelId}`, action: "See the model" });
   }
   needs.sort((a, b) => urgency.indexOf(a.mark) - urgency.indexOf(b.mark));
-  const sources = [alerts, families, experiments, jobs, ...results], complete = sources.every((s) => s.data);
+  const sources = [alerts, families, experiments, jobs, models, optimizations, ...results, ...lifts], complete = sources.every((s) => s.data);
   const failed = sources.filter((s, i) => s.error && sources.findIndex((o) => o.error?.message === s.error!.message) === i); // each problem once
   return (
     <section>
@@ -193,11 +198,28 @@ function Needs() {
           {needs.length > 20 && <li><span />and {needs.length - 20} more</li>}
         </ul>
       )}
+      {(Math.max(active.length, live.length) > mostResults || optimizations.data?.total > 100) && <p class="quiet">Not all running tests were checked: see <a href="#/tests">Tests</a>.</p>}
       {later.length > 0 && <details><summary>{plural(later.length, "snoozed alert")}</summary><ul class="needs">{later.map((a) => (
         <li><Marked as={a.severity} /><div><strong>{names.get(a.modelId) ?? a.modelKey}</strong><p>{told([a])}. {snoozed(a)}</p></div><span class="does"><Snooze alerts={[a]} /></span></li>
       ))}</ul></details>}
     </section>
   );
+}
+
+function ofOptimization(o: any, results: any): Need[] {
+  const v = finding(o, results), failed = o.model_status === "failed", wrong = v.broken || v.harmful || failed;
+  if (!wrong && !v.decided) return [];
+  return [{ mark: wrong ? "warning" : "decide", title: o.name, text: `${failed ? "Its last training failed. " : ""}${v.answer}. ${v.text}`, link: `#/tests/${o.id}`, action: v.decided ? "Decide" : "See the test" }];
+}
+
+/** A model that is asked for scores and gives none. No alert says so. */
+function ofModel(m: any, tests: any[]): Need[] {
+  const why = stopped(m), need = { title: m.name, link: `#/models/${m.modelId}`, action: "See the model" };
+  if (!why) return [];
+  if (m.registryStatus === "champion") return [{ ...need, mark: "critical", text: `The champion of ${m.family} is ${why}: its customers get an error and no score.` }];
+  const test = tests.find((e) => e.challengers?.some((c: any) => c.modelId === m.modelId));
+  if (test) return [{ ...need, mark: "warning", text: `It is ${why}, so its customers in “${test.name}” get the champion. That spoils the test.` }];
+  return m.fault ? [{ ...need, mark: "critical", text: `It is ${why}.` }] : [];
 }
 
 /** The last training of each model, if it failed. */
@@ -209,6 +231,17 @@ function failures(jobs: any[]): any[] {
 /** Nothing was answered yet: how to begin. The page changes by itself with the first answer. */
 function Empty() {
   const url = new URL("..", location.href.split("#")[0]).href.replace(/\/$/, "");
+  const optimizations = useGet("v2/optimizations?limit=100"), history = useGet("v1/interaction-history?limit=1"), families = useGet<any[]>("+v1/families");
+  if (![optimizations, history, families].every((s) => s.data || s.error)) return <Waiting />;
+  const total = optimizations.data?.total;
+  if (total || history.data?.data.length) {
+    return (
+      <div>
+        <Answer sub={total > 0 && <span>Visitors of optimizations are counted under <a href="#/tests">Tests</a>. The figures of this page are of offers.</span>}>{history.data?.data.length ? "No yes or no to an offer for 14 days" : `You have ${plural(total, "optimization")}`}</Answer>
+        <Needs />
+      </div>
+    );
+  }
   return (
     <div class="empty">
       <Answer sub="This page changes by itself as soon as the first answer arrives.">No answers yet</Answer>
@@ -220,6 +253,7 @@ post /algorithm-models '{"key":"next-best-offer","name":"Next best offer","model
 post /algorithm-models/next-best-offer/score-offer-set '{"customerId":"C1","customerAttributes":{"segment":"student"},"offers":[{"id":"travel"},{"id":"cashback"}]}'
 post /respond '{"decisionId":"dec_…","outcome":"accept"}'`}</pre>
       <p>Or look at a shop that is already running: <code>praetor demo --shop --url {url}</code>. Or <a href="#/play">play</a>.</p>
+      {!!families.data?.length && <Needs />}
     </div>
   );
 }

@@ -1,11 +1,11 @@
 // What a test has shown, in a sentence. It follows the interval that holds however often somebody
 // looks, so a verdict does not flicker and may be acted on at any time.
 import { useGet } from "./api";
-import { days, pct, points } from "./format";
+import { days, list, num, pct, plural, points, signed } from "./format";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
 
-export interface Conclusion { answer: string; text: string; winner?: any; decided: boolean; broken?: boolean }
+export interface Conclusion { answer: string; text: string; winner?: any; decided: boolean; broken?: boolean; harmful?: boolean }
 
 export const variantName = (v: string): string => (v === "__champion__" ? "Champion" : v === "__holdout__" ? "Holdout" : v);
 
@@ -23,37 +23,74 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
     return { answer: "This test cannot be trusted", text: "Customers are not divided as planned, so its groups cannot be compared. Look for requests that skip the test, then start a new one.", decided: false, broken: true };
   }
   if (r.mixedSplits) return { answer: "This test cannot be trusted", text: "It has counted over several splits. Change the split or start a new test.", decided: false, broken: !over };
-  const won = challengers.filter((v: any) => v.anytime.conclusive && v.anytime.lower > 0).sort((a: any, b: any) => b.rate - a.rate)[0];
-  const lost = challengers.length > 0 && challengers.every((v: any) => v.anytime.conclusive && v.anytime.upper < 0);
+  const name = (v: any): string => names.get(v.modelId) ?? v.variant;
+  const are = (vs: any[]): string => `${list(vs.map(name))} ${vs.length > 1 ? "are" : "is"}`;
+  const [won, ...also] = challengers.filter((v: any) => v.anytime.conclusive && v.anytime.lower > 0).sort((a: any, b: any) => b.rate - a.rate);
+  const lost = challengers.filter((v: any) => v.anytime.conclusive && v.anytime.upper < 0);
   if (won) {
     return {
-      answer: `${names.get(won.modelId) ?? won.variant} is better${stop}`, winner: won, decided: true,
-      text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.`,
+      answer: `${name(won)} is better${stop}`, winner: won, decided: true,
+      text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.` +
+        (also.length ? ` ${are(also)} better than the champion too; the test does not say which of them is best.` : "") + (lost.length ? ` ${are(lost)} worse than the champion.` : ""),
     };
   }
-  if (lost) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains.", decided: true, winner: champion };
+  if (lost.length && lost.length === challengers.length) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains.", decided: true, winner: champion };
+  if (lost.length) {
+    return {
+      answer: `${are(lost)} worse than the champion`, decided: false, harmful: true,
+      text: `${list(lost.map((v: any) => pct(v.rate)))} accepted against the champion's ${pct(champion?.rate)}: more than chance explains. ${are(challengers.filter((v: any) => !lost.includes(v)))} not decided.` +
+        (over ? "" : " End the test, or take what is worse out of the split; then the counts start again."),
+    };
+  }
   if (r.answers?.warning) {
     return { answer: "Not decided: one variant has more than its share of the answers", text: "If answers of the others get lost, or only their noes, repair that and start a new test. If its customers just answer more often, let it run.", decided: false, broken: !over };
   }
+  if (!e.startedAt) return { answer: "Not started", text: over ? "Nobody took part." : "Nobody takes part yet.", decided: false };
+  const early = r.variants.some((v: any) => v.variant !== "__holdout__" && v.insufficientData);
+  if (over && early) return { answer: "Ended with too few answers", text: "Each variant needs 100 answers before it can be compared.", decided: false };
   if (over) return { answer: "No difference was shown", text: "The variants differ by no more than chance explains.", decided: false };
-  if (e.status === "draft") return { answer: "Not started", text: "Nobody takes part yet.", decided: false };
   if (e.status === "paused") return { answer: "Paused, and not decided yet", text: "Everybody gets the champion, and nothing counts until the test goes on.", decided: false };
   if (r.countedSince && days(r.countedSince) < e.promoteAfterDays) return { answer: "Not decided yet", text: "The counts started again when the split was changed. Let it run.", decided: false };
   const end = ends(e), passed = e.startedAt ? days(e.startedAt) + 1 : 0;
   if (Date.now() < end) {
-    const early = r.variants.some((v: any) => v.variant !== "__holdout__" && v.insufficientData);
     return { answer: `Not decided yet: day ${passed} of ${e.promoteAfterDays}`, text: `${early ? "Each variant needs 100 answers before it can be compared." : "Chance still explains the difference."} Let it run; this page says when you may stop.`, decided: false };
   }
+  if (early) return { answer: "Too few answers, though its time is up", text: "Each variant needs 100 answers before it can be compared. Check that answers arrive.", decided: false };
   return { answer: "No difference shown, though its time is up", text: `After ${e.promoteAfterDays} days chance still explains the difference. Keep the champion, or let it run on.`, decided: false };
 }
 
-/** The confidence of a lift that is shown as a result. People look every day: with 0.95, a third of
- *  the tests without a difference would show one within a month. */
-export const sure = 0.995;
+/** The confidence of a lift that is shown as a result, and its quantile. People look every day: with 0.95,
+ *  a third of the tests without a difference would show one within a month. */
+const sure = 0.995, zSure = 2.807034;
 
-/** What the summary of an optimization shows. */
-export function lift(summary: any): string {
-  if (summary?.lift == null) return "Nothing to compare yet";
-  if ((summary.confidence ?? 0) < sure) return "No difference shown yet";
-  return `${summary.lift > 0 ? "Better" : "Worse"} than the baseline by ${Math.abs(summary.lift).toFixed(1)}\u202f%`;
+/** Of how many tests of a kind a list reads the results. */
+export const mostResults = 20;
+
+export const trainsItself = (o: any): boolean => !!(o.auto_train?.every_observations || o.auto_train?.every_minutes);
+
+/** What an optimization has shown: by its results or, without them, by its last training. */
+export function finding(o: any, results?: any): Conclusion {
+  const live = o.status === "live", ended = o.status === "archived" ? "Archived" : "Ended", m = results?.measured_lift;
+  const lift = m ? m.lift_percent : o.summary?.lift, tested = (m ? m.p_value : o.summary?.confidence) != null;
+  const decided = tested && (m ? Math.abs(lift) > zSure * m.se : o.summary.confidence >= sure), harmful = decided && lift < 0;
+  const shown = (decided ? `${harmful ? "worse" : "better"} than the baseline by ${Math.abs(lift).toFixed(1)}\u202f%` : (tested ? "no difference shown" : "lift not measured") + (live ? " yet" : "")) + (m ? "" : ", at its last training");
+  const text = m ? measured(o, m) : "";
+  if (o.model_status === "archived" && o.status !== "archived") return { answer: "It serves nothing: its model is archived", text: "Requests get an error until it has a new model.", decided: false, broken: live };
+  if (!o.summary && o.model_status !== "archived") {
+    if (!live) return { answer: `${ended} without a training`, text: `It knows no winner. ${text}`, decided: false };
+    return {
+      answer: `Not trained yet${harmful ? `, and ${shown}` : ""}`, decided: false, harmful, broken: !trainsItself(o) && m?.treated_users >= 100,
+      text: `Visitors get variants at random until it is trained. It ${trainsItself(o) ? "will" : "does not"} train by itself. ${text}`,
+    };
+  }
+  return { answer: live ? shown[0].toUpperCase() + shown.slice(1) : `${ended}: ${shown}`, text, decided, harmful };
+}
+
+/** The interval that the verdict follows, or why there is none. */
+function measured(o: any, m: any): string {
+  const from = `${plural(m.treated_users, "visitor")} and ${num(m.holdout_users)} held out`;
+  if (m.p_value != null) return `Against the baseline: ${signed(m.lift_percent - zSure * m.se, 1)} to ${signed(m.lift_percent + zSure * m.se, 1)}\u202f% (99.5\u202f% sure), from ${from}.`;
+  if (!o.holdout_percentage) return "Nobody is held out, so no lift can be measured.";
+  if (Math.min(m.treated_users, m.holdout_users) < 100) return `A lift needs 100 visitors on each side; it has ${from}.`;
+  return `Its ${from} cannot be compared: a side brought 0 or less, or too few were held out.`;
 }

@@ -1,0 +1,172 @@
+// What the console says must be true in every state. Each test has a tenant of its own.
+// With SHOTS=directory it saves a picture of each state.
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { generator, hostile, startBrowser, startNode } from "./node.js";
+
+let node, browser, tenants = 0;
+before(async () => {
+  node = await startNode();
+  browser = await startBrowser();
+});
+after(async () => {
+  await browser?.stop();
+  await node?.stop();
+});
+
+const state = (name, body) => test(name, async () => {
+  const tenant = `state-${++tenants}`, key = await node.tenant(tenant), page = await browser.open(node, key, { hash: "system" });
+  const api = (method, path, data) => node.api(method, path, data, key), text = () => page.locator("main").innerText();
+  let shots = 0;
+  /** Goes to a page, if one is named, and waits for all patterns. */
+  const says = async (path, ...patterns) => {
+    if (path) await page.go(path);
+    for (const p of patterns) await page.waitForFunction((source) => new RegExp(source).test(document.querySelector("main").innerText), p.source);
+    await page.quiet();
+    assert.doesNotMatch(await text(), /undefined|NaN|\bnull\b/);
+    if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${tenant}-${++shots}.png`, fullPage: true });
+    return text();
+  };
+  try {
+    await body({ page, api, says, click: (name) => page.getByRole("button", { name, exact: true }).last().click() });
+    assert.deepEqual(await page.violations(), []);
+    assert.deepEqual(page.faults, []);
+  } catch (e) {
+    console.log(`The page was:\n${await text()}\n${page.faults.join("\n")}`);
+    throw e;
+  } finally {
+    await page.done();
+  }
+});
+
+const times = (n, f) => Promise.all(Array.from({ length: n }, (_, i) => f(i)));
+
+/** An optimization after 600 visitors. Of the baseline's visitors 20 % bring the reward, of the others all. */
+async function optimization(api, type, value) {
+  const o = await api("POST", "v2/optimizations", { name: "Page", model_type: "cmab", holdout_percentage: 40, training_data_config: {
+    design_factors: [{ name: "headline", dtype: "str", levels: ["a", "b", "c"] }], context_factors: [{ name: "device", dtype: "str", levels: ["phone", "desk"] }],
+    reward: { name: "order", type }, attribution: { type: "last_touch", conversion_window_hours: 24 },
+  } });
+  for (let round = 0; round < 6; round++) {
+    const events = await times(100, async (i) => {
+      const anonymous_id = `v${round}-${i}`, served = await api("POST", `v2/optimizations/${o.id}/serve`, { anonymous_id, context: { device: i % 2 ? "phone" : "desk" } });
+      return served.variant_number > 1 || i % 5 === 0 ? [{ anonymous_id, name: "order", value }] : [];
+    });
+    await api("POST", "v2/ingest/rewards", { events: events.flat() });
+  }
+  return o;
+}
+
+state("an optimization is untrained, trained, decided and ended", async ({ api, says, click }) => {
+  const path = `tests/${(await optimization(api, "bool")).id}`;
+  await says("today", /You have 1 optimization/, /Not trained yet/);
+  await says("tests", /Not trained yet/, /none is decided/);
+  assert.doesNotMatch(await says(path, /at random until it is trained/, /held out\t.*\t60\.0\s%/), /Best with/);
+  await click("Train");
+  await click("Train now");
+  await says("", /Better than the baseline/, /It chooses by device/, /\t40\.0\s%/);
+  await says("today", /To decide\s+Page\s+Better than/);
+  await says(path, /Share now/);
+  await click("End the test");
+  await says("", /its last training found best/);
+  await click("End the test");
+  assert.doesNotMatch(await says("", /Ended: better than/), /Share now/);
+});
+
+state("money is no percentage, and the verdict follows its interval", async ({ page, api, says }) => {
+  const o = await optimization(api, "numeric", 50), path = `v2/optimizations/${o.id}/results`;
+  await api("POST", `v2/models/${o.model_id}/train`, {});
+  const json = await api("GET", path);
+  Object.assign(json.measured_lift, { lift_percent: 25, se: 10, ci_lower: 5.4, ci_upper: 44.6, p_value: 0.0124 });
+  json.days = [-5, 30].map((mean, i) => ({ date: `2026-01-0${2 - i}`, treated: { exposures: 100, conversions: 100 * mean }, holdout: { exposures: 100, conversions: 1000 } }));
+  await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
+  assert.doesNotMatch(await says(`tests/${o.id}`, /No difference shown yet/, /−3\.1 to \+53\.1/, /Reward per visit\t/, /Reward per visit by day/, /−5\.00/), /\d{4}(\.\d)?\s%/);
+  await says("tests", /No difference shown yet/);
+  await api("DELETE", `v2/models/${o.model_id}`);
+  await says("today", /It serves nothing/);
+});
+
+/** A running test of scorecards with these rates in percent; the first is the champion. */
+async function experiment(api, rates, answers) {
+  const ids = [];
+  for (const name of Object.keys(rates)) {
+    const { id } = await api("POST", "v1/algorithm-models", { key: name.toLowerCase(), name, family: "cards", modelType: "scorecard" });
+    for (const status of ids.length ? ["challenger"] : ["challenger", "champion"]) await api("POST", `v1/models/${id}/registry`, { status });
+    ids.push(id);
+  }
+  const e = await api("POST", "v1/experiments", { key: "cards", name: "Cards", status: "active", championModelId: ids[0], challengers: ids.slice(1).map((modelId) => ({ modelId, trafficPct: 33.33 })) });
+  for (const [k, rate] of Object.values(rates).entries()) {
+    await api("POST", "v1/respond/bulk", { outcomes: await times(answers, (i) => ({ customerId: `c${k}-${i}`, offerId: `offer-${k}`, modelId: ids[k], outcome: i % 100 < rate ? "accept" : "dismiss" })) });
+  }
+  return { ids, id: e.id };
+}
+
+state("a harmful challenger next to an equal one needs somebody", async ({ page, api, says }) => {
+  const { id } = await experiment(api, { Old: 25, Bad: 5, Same: 25 }, 700);
+  await api("POST", "v1/respond", { customerId: "one", offerId: "rare", outcome: "dismiss" });
+  await says("today", /Bad is worse than the champion/, /same customers answer again/);
+  assert.equal(await page.locator(".beyond").count(), 1, "a range beyond the scale has an arrow");
+  await says(`tests/${id}`, /Same is not decided/, /yes, worse/);
+});
+
+state("paused models need somebody, and few answers show nothing", async ({ api, says }) => {
+  const { id, ids } = await experiment(api, { Old: 1, New: 20, Third: 1 }, 20);
+  for (const model of ids.slice(0, 2)) await api("PUT", `v1/algorithm-models/${model}`, { status: "paused" });
+  await says("today", /The champion of cards is paused/, /That spoils the test/);
+  await says("models", /1 of 3 models needs attention/);
+  await api("PUT", `v1/experiments/${id}`, { status: "completed" });
+  await says(`tests/${id}`, /Ended with too few answers/);
+});
+
+const offers = [{ id: "gold", value: 200, attributes: { fee: 95 } }, { id: "basic", value: 20, attributes: { fee: 0 } }];
+const request = { channelId: "app", customerAttributes: { segment: "student", age: 24, tags: ["new"] }, context: { device: "phone" }, offers };
+
+/** A bandit within its reward window: gold is accepted less and worth more. */
+async function bandit(api) {
+  const { id } = await api("POST", "v1/algorithm-models", { key: "cards", name: "Cards", modelType: "contextual_bandit" }), random = generator(5);
+  const rank = (customerId, query = "") => api("POST", `v1/algorithm-models/${id}/score-offer-set${query}`, { ...request, customerId });
+  const decisions = await times(200, (i) => rank(i ? `c${i}` : hostile));
+  await api("POST", "v1/respond/bulk", { outcomes: decisions.map(({ decisionId }, i) => ({ decisionId, offerId: offers[i % 2].id, outcome: random() < [0.2, 0.6][i % 2] ? "accept" : "dismiss" })) });
+  return { id, rank };
+}
+
+state("Play has the rates and the order that the application gets", async ({ page, api, says }) => {
+  const { id, rank } = await bandit(api), { scores } = await rank("new", "?dryRun=true");
+  await says(`models/${id}`, /until the reward window is over/);
+  await says("play/models", /a yes most likely for basic/, /Ranked without values/, /channel/, ...scores.map((s) => new RegExp(`${s.offerId}\\s+fee \\d+\\s+${(100 * s.expected).toFixed(1)}`)));
+  for (const o of offers) await page.getByLabel(`Value of ${o.id}`).fill(String(o.value));
+  await page.setViewportSize({ width: 390, height: 800 });
+  await says("", /the most value from gold/, /speaks for it/);
+});
+
+state("a customer is looked up, and nothing is recorded", async ({ page, api, says, click }) => {
+  const { id } = await bandit(api), writes = [];
+  await api("POST", "v1/respond", { customerId: hostile, offerId: "letter", outcome: "impression" });
+  page.on("request", (r) => r.method() !== "GET" && !r.url().includes("dryRun=true") && writes.push(r.url()));
+  await says("customers/nobody", /Nothing is recorded of nobody/);
+  await page.getByLabel("Customer id").fill(hostile);
+  await click("Look up");
+  await click("Why gold?");
+  await says("", /has 2 recorded outcomes/, /decision dec_\w+ of Cards/, /segment student/, /Not known here/, /gold \(this one\)/);
+  assert.deepEqual(await page.violations(), []);
+  await click("Why letter?");
+  assert.doesNotMatch(await says("", /names no model/), /Ranked again/);
+  await api("DELETE", `v1/algorithm-models/${id}`);
+  await page.reload();
+  await click("Why gold?");
+  await says("", /which is not found now/);
+  assert.deepEqual(writes, []);
+});
+
+state("models that have learned nothing are not fine and have no favourite", async ({ page, api, says }) => {
+  for (const o of offers) await api("POST", "v1/respond", { customerId: "c", offerId: o.id, outcome: "impression", timestamp: new Date(Date.now() - 20 * 86400e3).toISOString() });
+  await says("today", /No yes or no to an offer for 14 days/);
+  for (const type of ["scorecard", "bayesian", "logistic_regression", "gradient_boosted", "thompson_bandit", "epsilon_greedy", "contextual_bandit", "neural_cf", "online_learner"]) {
+    const { id } = await api("POST", "v1/algorithm-models", { key: type, name: type, modelType: type });
+    await says(`models/${id}`, /has no answers to be judged by/);
+    await page.go("play/models");
+    await page.waitForFunction((name) => document.querySelector("main").textContent.includes(name), type);
+    if (type !== "scorecard") await page.getByLabel("Model").selectOption(id);
+    await says("", new RegExp(`${type} has no favourite`), type === "scorecard" ? /\tScore\t/ : /Likely yes/);
+  }
+});

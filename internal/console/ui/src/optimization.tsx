@@ -1,0 +1,97 @@
+// One optimization: whether it learns, what it has brought, and its variants.
+import { h } from "preact";
+import { useState } from "preact/hooks";
+import { call, useGet } from "./api";
+import { Interval, Lines, niceMax, Scale } from "./chart";
+import { ago, amount, day, field, list, num, pct } from "./format";
+import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
+import { finding, trainsItself } from "./verdict";
+
+export function Optimization({ id }: { id: string }) {
+  const path = `v2/optimizations/${id}`;
+  const optimization = useGet<any>(path), results = useGet<any>(path + "/results?by=day");
+  const o = optimization.data, r = results.data, model = useGet<any>(o ? `v2/models/${o.model_id}` : null).data;
+  if (!o) return optimization.error ? <Problem error={optimization.error} again={optimization.again} /> : <Waiting />;
+  const verdict = r && finding(o, r), numeric = o.training_data_config.reward.type === "numeric";
+  const best = r?.variants.find((v: any) => v.prob_best > 0.99);
+  const context = o.model_type === "cmab" ? list((o.training_data_config.context_factors ?? []).map((f: any) => field(f.name))) : "";
+  return (
+    <div>
+      <p class="back"><a href="#/tests">Tests</a></p>
+      <Answer sub={<span><strong>{o.name}</strong><br />An optimization, {o.status}. {verdict?.text}</span>} actions={<Actions of={o} path={path} />}>{verdict?.answer ?? o.name}</Answer>
+      {o.model_status === "failed" && model?.error && <p class="problem">Its last training failed: {model.error}</p>}
+      <Panel title="Variants" note={o.summary && r && (best ? `${describe(best.variant)} is best` : context ? "none is surely best for all visitors" : "none is surely best")} of={results}>{(d) => <div>
+        <Combinations of={o} variants={d.variants} numeric={numeric} />
+        {o.summary && context && <p class="quiet">It chooses by {context}, so each group of visitors may have its own winner. The table is of all groups together.</p>}
+        {o.summary && model?.trained_at && <p class="quiet">What it expects is from its last training, {ago(model.trained_at)}.{o.status === "live" && !trainsItself(o) && " It does not train by itself."}</p>}
+      </div>}</Panel>
+      {r && <Sides days={r.days ?? []} numeric={numeric} />}
+      {Object.keys(r?.factor_importance ?? {}).length > 1 && <section><h2>What makes the difference</h2><p>{list(Object.entries<number>(r.factor_importance).sort((a, b) => b[1] - a[1]).map(([name, part]) => `${field(name)} ${pct(part)}`))}</p></section>}
+    </div>
+  );
+}
+
+function Actions({ of: o, path }: { of: any; path: string }) {
+  const [asked, setAsked] = useState("");
+  const close = () => setAsked(""), training = o.model_status === "training";
+  return (
+    <div class="actions">
+      {o.status !== "archived" && o.model_status !== "archived" && <Act needs="editor" kind={o.summary ? "" : "main"} disabled={training} onClick={() => setAsked("train")}>{training ? "In training" : "Train"}</Act>}
+      {o.status === "live" && <Act needs="editor" onClick={() => setAsked("end")}>End the test</Act>}
+      {asked === "train" && <Dialog title={`Train ${o.name}?`} confirm="Train now" close={close} run={() => train(o.model_id)}><p>It learns from all visitors so far. That changes which variants visitors get.</p></Dialog>}
+      {asked === "end" && <Dialog title={`End ${o.name}?`} confirm="End the test" close={close} run={() => call("PATCH", path, { status: "completed" })}>
+        <p>{o.summary ? "From now on every visitor gets the variant that its last training found best for visitors like them." : "It is not trained, so it knows no winner. If it has had visitors, train it first."}</p>
+      </Dialog>}
+    </div>
+  );
+}
+
+/** A training without the bias of the last one would remove it. */
+async function train(model: string): Promise<void> {
+  const { bias } = await call("GET", `v2/models/${model}`);
+  await call("POST", `v2/models/${model}/train`, bias ? { bias } : {});
+}
+
+/** The visitors that the optimization chose for, next to those who were held out, by day. When a
+ *  day has few of them, chance hides what the lines are to show: then by week. */
+function Sides({ days, numeric }: { days: any[]; numeric: boolean }) {
+  if (days.length < 2) return null;
+  const weekly = days.length >= 14 && days.reduce((n, d) => n + Math.min(d.treated.exposures, d.holdout.exposures), 0) / days.length < 50, size = weekly ? 7 : 1;
+  const spans = Array.from({ length: Math.floor(days.length / size) }, (_, i) => days.slice(i * size, (i + 1) * size)).reverse(); // days come newest first
+  const rate = (span: any[], of: string) => { const shown = span.reduce((n, d) => n + d[of].exposures, 0); return shown ? span.reduce((n, d) => n + d[of].conversions, 0) / shown : null; };
+  const lines = [{ name: "Chosen by the optimization", of: "treated" }, { name: "Baseline, held out", of: "holdout" }].map(({ name, of }) => ({ name, values: spans.map((s) => rate(s, of)) }));
+  const title = `${numeric ? "Reward per visit" : "Rate"} by ${weekly ? "week" : "day"}`;
+  const least = Math.min(...lines.flatMap((l) => l.values.map((v) => v ?? 0)));
+  return <section><h2>{title} <small>{days[0].immature ? "the latest days still grow: rewards count on the day of the visit" : "they differ by chance too; judge by the whole"}</small></h2><Lines show={numeric ? amount : pct} min={least < 0 ? -niceMax(-least) : 0} what={title.toLowerCase()} labels={spans.map((s) => (weekly ? "from " : "") + day(s[s.length - 1].date))} lines={lines} /></section>;
+}
+
+const describe = (variant: Record<string, unknown>): string =>
+  Object.entries(variant).map(([name, level]) => (level === true ? field(name) : level === false ? `no ${field(name)}` : `${field(name)} ${level}`)).join(", ");
+
+function Combinations({ of: o, variants: all, numeric }: { of: any; variants: any[]; numeric: boolean }) {
+  const variants = [...all].sort((a, b) => b.exposures - a.exposures).slice(0, 100), show = numeric ? amount : pct;
+  const max = niceMax(Math.max(...variants.map((v) => v.expected_reward_hi ?? 0), 0.01));
+  const trained = !!o.summary, serves = o.status === "live" && o.model_status !== "archived";
+  // Weights are what the model gives out. The others are held out, and get the baseline.
+  const held = Math.max(0, 1 - all.reduce((sum, v) => sum + v.weight, 0));
+  return (
+    <Scroll label="Variants">
+      <table>
+        <thead><tr>
+          <th scope="col">Variant</th><th scope="col" class="n">Shown</th><th scope="col" class="n">{numeric ? "Reward per visit" : "Rate"}</th>
+          {trained && (numeric ? <th scope="col" class="n">Expected range</th> : <th scope="col" class="chart"><span class="sr">Expected range</span><Scale max={max} /></th>)}
+          {trained && <th scope="col" class="n">Best with</th>}{serves && <th scope="col" class="n">Share now</th>}
+        </tr></thead>
+        <tbody>{variants.map((v) => (
+          <tr><th scope="row">{describe(v.variant)} {v.number === 1 && <small>baseline{serves && o.holdout_percentage > 0 && `, with the ${o.holdout_percentage}\u202f% held out`}</small>}</th><td class="n">{num(v.exposures)}</td><td class="n strong">{show(v.rate)}</td>
+            {trained && <td class={numeric ? "n" : "chart"}>
+              {!numeric && v.expected_reward_mean != null && <Interval value={v.expected_reward_mean} lower={v.expected_reward_lo} upper={v.expected_reward_hi} max={max} tone={v.prob_best > 0.99 ? "more" : ""} />}
+              {v.expected_reward_lo != null && <span class={numeric ? "" : "sr"}>{show(v.expected_reward_lo)} to {show(v.expected_reward_hi)}</span>}
+            </td>}
+            {trained && <td class="n">{pct(v.prob_best)}</td>}{serves && <td class="n">{pct(v.weight + (v.number === 1 ? held : 0))}</td>}</tr>
+        ))}</tbody>
+      </table>
+      {all.length > variants.length && <p class="quiet">These are the 100 of {num(all.length)} variants that were shown most.</p>}
+    </Scroll>
+  );
+}

@@ -1,0 +1,53 @@
+// Offers and customers as the application sends them. The engine has no catalogue of either, so they
+// are read from recorded outcomes. These do not have the offers' values.
+import { useEffect, useState } from "preact/hooks";
+import { call, type Resource } from "./api";
+
+export interface Offer { id: string; name?: string; categoryId?: string; attributes?: object }
+export interface Field { name: string; kind: string; values?: string[]; start: unknown }
+export interface Recalled { offers: Offer[]; rows: any[] }
+
+/** The input that a request names as channelId. */
+export const channel = "channel.id";
+export const mostOffers = 12;
+
+/** What an interaction says of its customer. */
+export const inputs = (row: any): Record<string, unknown> => ({ ...row.attributes, ...row.context, ...(row.channelId && { [channel]: row.channelId }) });
+
+/** The offers of a model's family, and recent interactions. They are read once, so that a ranking does not
+ *  change while somebody reads it. The offer of the interaction `first` is among them, as it was then. */
+export function useRecalled(model: any, models: any[], first?: any): Resource<Recalled> {
+  const [state, set] = useState({});
+  const again = () => { recall(new Set(models.filter((m) => m.family === model.family).map((m) => m.id)), first).then((data) => set({ data }), (error) => set({ error })); };
+  useEffect(again, []);
+  return { ...state, again };
+}
+
+async function recall(family: Set<string>, first?: any): Promise<Recalled> {
+  const history = async (query: string): Promise<any[]> => (await call("GET", "v1/interaction-history?" + query)).data;
+  const ours = (row: any) => !row.modelId || family.has(row.modelId);
+  const prefer = <T,>(all: T[], good: (x: T) => unknown, least = 1) => (all.filter(good).length >= least ? all.filter(good) : all);
+  const [recent, report] = await Promise.all([history("limit=100"), call("GET", "v1/offers?days=28&order=responses&limit=100")]);
+  const ids = [...new Set<string>([first, ...recent.filter(ours), ...report.data].map((x) => x?.offerId).filter(Boolean))].slice(0, mostOffers);
+  const found = await Promise.all(ids.map(async (id) => ({ id, rows: id === first?.offerId ? [first] : prefer(await history(`limit=20&offerId=${encodeURIComponent(id)}`), ours) })));
+  const offers = prefer(found, (f) => f.rows.some(ours), first ? 1 : 2).map(({ id, rows }): Offer => {
+    const row = prefer(rows, (r) => Object.keys(r.offerAttributes ?? {}).length)[0];
+    return { id, name: report.data.find((o: any) => o.offerId === id)?.name, categoryId: row?.categoryId, attributes: row?.offerAttributes };
+  });
+  return { offers, rows: prefer([...recent, ...found.flatMap((f) => f.rows)], (r) => ours(r) && Object.keys(inputs(r)).length) };
+}
+
+/** The form of a customer: each input with its median or its most common value. */
+export function fields(rows: any[]): Field[] {
+  const seen = new Map<string, any[]>();
+  for (const [name, v] of rows.flatMap((r) => Object.entries(inputs(r)))) {
+    if (v != null) seen.set(name, [...(seen.get(name) ?? []), v]);
+  }
+  return [...seen].map(([name, all]): Field => {
+    const kind = Array.isArray(all[0]) ? "set" : typeof all[0], values = all.filter((v) => typeof v === typeof all[0]);
+    if (kind === "number") return { name, kind, start: values.sort((a, b) => a - b)[values.length >> 1] };
+    const counts = new Map<any, number>();
+    for (const v of values) counts.set(v, (counts.get(v) ?? 0) + 1);
+    return { name, kind, values: [...counts.keys()].map(String).sort(), start: [...counts].sort((a, b) => b[1] - a[1])[0][0] };
+  });
+}

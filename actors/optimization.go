@@ -40,11 +40,12 @@ type OptimizationBirth struct {
 
 // RecordEvents brings exposures and rewards of one optimization as of a time.
 type RecordEvents struct {
-	Index   uint64
-	At      int64 // Unix milliseconds
-	Periods attribution.Periods
-	Events  []optimization.Event
-	Pending *Pending
+	Index    uint64
+	At       int64 // Unix milliseconds
+	Periods  attribution.Periods
+	Overlaps bool // the log has command.LevelOverlaps
+	Events   []optimization.Event
+	Pending  *Pending
 }
 
 // MarkObservations moves an optimization's time on and answers with what was
@@ -219,7 +220,7 @@ func (a *optimizationActor) Receive(ctx actor.Context) {
 
 func (a *optimizationActor) record(msg *RecordEvents) {
 	a.learned.CountDays(msg.At)
-	a.learned.SetPeriods(msg.Periods, msg.At)
+	a.learned.SetPeriods(msg.Periods, msg.Overlaps, msg.At)
 	for i := range msg.Events {
 		e := &msg.Events[i]
 		became := a.learned.Record(e, msg.At)

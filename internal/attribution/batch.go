@@ -16,7 +16,7 @@ type Stream[E any] interface {
 // stream that fails or is out of order fails it.
 func Batch(rules Rules, periods Periods, now int64, exposures Stream[Exposure], rewards Stream[Reward]) (*Table, error) {
 	t := NewTable(rules)
-	t.now, t.strata = now, strata{periods, make([][2]counts, len(periods))}
+	t.now, t.strata = now, strata{periods, make([][2]counts, len(periods)), nil}
 	var w workspace
 	e, r := group[Exposure]{stream: exposures, name: "exposures"}, group[Reward]{stream: rewards, name: "rewards"}
 	if err := e.next(); err != nil {

@@ -126,6 +126,8 @@ type OfDay struct {
 	Holdout   bool
 	Exposures uint64
 	Rewards   float64
+	// Uncompared exposures are on neither side: they are of a period without a holdout.
+	Uncompared bool
 }
 
 // Days returns what was counted by day, ascending; nothing where the observations came from
@@ -135,8 +137,18 @@ func (t *Table) Days() (all []OfDay) {
 		return nil
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(t.days.counts), dayPlace.compare) {
-		c := t.days.counts[p]
-		all = append(all, OfDay{p.date, int(p.variant), p.holdout, c.n, c.sum.float() * t.rules.unit()})
+		compared, rest := *t.days.counts[p], counts{}
+		if start := int64(p.date) * dayMillis; t.strata.periods.withoutHoldout(start, start+dayMillis-1) {
+			rest = compared // the forgotten too
+		} else if c := t.uncompared[p]; c != nil {
+			rest = *c
+		}
+		compared.add(rest.negated())
+		for i, c := range [...]counts{compared, rest} {
+			if c.n > 0 {
+				all = append(all, OfDay{p.date, int(p.variant), p.holdout, c.n, c.sum.float() * t.rules.unit(), i == 1})
+			}
+		}
 	}
 	return all
 }

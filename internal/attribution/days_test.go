@@ -20,13 +20,13 @@ func TestDays(t *testing.T) {
 	tr.Expose("b", Exposure{At: 10*aDay + 5, Variant: 1}, 10*aDay+5)
 	tr.Expose("c", Exposure{At: 10*aDay + 6, Holdout: true}, 10*aDay+6)
 	tr.Reward("a", Reward{At: 12*aDay + 9}, 12*aDay+9)
-	want := []OfDay{{10, 0, true, 1, 0}, {10, 1, false, 2, 1}}
+	want := []OfDay{{10, 0, true, 1, 0, false}, {10, 1, false, 2, 1, false}}
 	if got := tr.Table(0).Days(); !slices.Equal(got, want) {
 		t.Errorf("days %+v, want %+v", got, want)
 	}
 	before := tr.Table(0)
 	tr.Expose("a", Exposure{At: 12 * aDay, Variant: 2}, 13*aDay) // late, and nearer to the reward
-	want = []OfDay{{10, 0, true, 1, 0}, {10, 1, false, 2, 0}, {12, 2, false, 1, 1}}
+	want = []OfDay{{10, 0, true, 1, 0, false}, {10, 1, false, 2, 0, false}, {12, 2, false, 1, 1, false}}
 	if got := tr.Table(0).Days(); !slices.Equal(got, want) {
 		t.Errorf("days %+v, want %+v", got, want)
 	}
@@ -49,7 +49,7 @@ func TestDaysOfATrackerThatHadNone(t *testing.T) {
 	tr.Expose("b", Exposure{At: 11 * aDay}, 11*aDay)
 	tr.Reward("a", Reward{At: 11 * aDay}, 11*aDay)
 	tr.Expose("c", Exposure{At: 12 * aDay}, 12*aDay)
-	if got, want := tr.Table(0).Days(), []OfDay{{12, 0, false, 1, 0}}; !slices.Equal(got, want) {
+	if got, want := tr.Table(0).Days(), []OfDay{{12, 0, false, 1, 0, false}}; !slices.Equal(got, want) {
 		t.Errorf("days %+v, want %+v", got, want)
 	}
 	old, err := DecodeTracker(tr.rules, string(plain))

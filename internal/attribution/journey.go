@@ -130,13 +130,10 @@ func (j *Journey) leave(t *Table) {
 	}
 }
 
-func (j *Journey) enter(t *Table) { giveVisitor(&t.visitors, &t.rules, &j.totals) }
-
-// giveVisitor counts a visitor on each side on which it has exposures.
-func giveVisitor(sides *[2]counts, rules *Rules, totals *[2]total) {
-	for i := range totals {
-		if s := &totals[i]; s.exposures > 0 {
-			sides[i].give(s.value(rules))
+func (j *Journey) enter(t *Table) {
+	for i := range j.totals {
+		if s := &j.totals[i]; s.exposures > 0 {
+			t.visitors[i].give(s.value(&t.rules))
 		}
 	}
 }
@@ -202,7 +199,11 @@ func (j *Journey) Forget(t *Table, before int64) {
 	gains, _ := slices.BinarySearchFunc(j.gains, before, func(r Reward, at int64) int { return compareTime(r.At, at) })
 	j.gains = slices.Delete(j.gains, 0, gains)
 	touches, _ := slices.BinarySearchFunc(j.touches, before-t.rules.Window, func(x touch, at int64) int { return compareTime(x.At, at) })
-	t.strata.add(&t.rules, j.touches[:touches])
+	stored := j.touches[:touches]
+	if t.firstPeriodOnly {
+		stored = t.strata.periods.throughFirst(stored)
+	}
+	t.strata.add(&t.rules, stored)
 	j.touches = slices.Delete(j.touches, 0, touches)
 }
 

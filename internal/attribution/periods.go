@@ -1,6 +1,7 @@
 package attribution
 
 import (
+	"maps"
 	"math"
 	"slices"
 
@@ -39,6 +40,12 @@ func (p Periods) Percent(at int64, otherwise float64) float64 {
 	return otherwise
 }
 
+// withoutHoldout reports whether all times from one to another are in one period that holds out nobody.
+func (p Periods) withoutHoldout(from, to int64) bool {
+	i := p.index(from)
+	return i >= 0 && p[i].Percent == 0 && i == p.index(to)
+}
+
 // index returns the period of a time, −1 for none.
 func (p Periods) index(at int64) int {
 	i, _ := slices.BinarySearchFunc(p, at+1, func(x Period, at int64) int { return compareTime(x.From, at) })
@@ -50,28 +57,55 @@ func (p Periods) index(at int64) int {
 type strata struct {
 	periods  Periods
 	visitors [][2]counts
+	overlaps overlaps
 }
 
-// add counts a visitor in the first period with a holdout in which it came, with the exposures of
-// that period only. Later it may be on the other side, and those who stay would have more time
-// to convert.
+// add counts a visitor once for each share of the holdout under which it came, in the first period
+// with that share. Under another share it may be on the other side.
 func (s *strata) add(rules *Rules, touches []touch) {
-	period, totals := -1, [2]total{}
+	type stay struct {
+		period int
+		totals [2]total
+	}
+	stays := make([]stay, 0, 4)
 	for i := range touches {
 		x := &touches[i]
 		p := s.periods.index(x.At)
-		if period >= 0 && p != period {
-			break
+		if p < 0 || s.periods[p].Percent == 0 {
+			continue
 		}
-		if p >= 0 && s.periods[p].Percent > 0 {
-			period = p
-			totals[side(x.Holdout)].add(x)
+		at := slices.IndexFunc(stays, func(y stay) bool { return s.periods[y.period].Percent == s.periods[p].Percent })
+		if at < 0 {
+			at, stays = len(stays), append(stays, stay{period: p})
 		}
+		stays[at].totals[side(x.Holdout)].add(x)
 	}
-	if period >= 0 {
-		giveVisitor(&s.visitors[period], rules, &totals)
+	values := make([]sideValue, 0, 4)
+	for _, y := range stays {
+		for i, total := range y.totals {
+			if total.exposures > 0 {
+				v := sideValue{periodSide{s.periods[y.period].From, i == side(true)}, total.value(rules)}
+				s.visitors[y.period][i].give(v.value)
+				s.overlaps.add(values, v)
+				values = append(values, v)
+			}
+		}
 	}
 }
+
+// throughFirst returns the touches up to the end of their first period with a holdout.
+func (p Periods) throughFirst(touches []touch) []touch {
+	for i := 1; i < len(touches); i++ {
+		if at := p.index(touches[i-1].At); at >= 0 && p[at].Percent > 0 && at != p.index(touches[i].At) {
+			return touches[:i]
+		}
+	}
+	return touches
+}
+
+// StoreFirstPeriodOnly says whether Forget stores only a visitor's first period with a holdout, as
+// builds below level 9 do. The setting itself is not stored.
+func (t *Tracker) StoreFirstPeriodOnly(only bool) { t.table.firstPeriodOnly = only }
 
 func (s *strata) append(b []byte) []byte {
 	b = wire.AppendUvarint(b, uint64(len(s.periods)))
@@ -79,7 +113,7 @@ func (s *strata) append(b []byte) []byte {
 		b = wire.AppendFloat(wire.AppendVarint(b, p.From), p.Percent)
 		b = s.visitors[i][1].append(s.visitors[i][0].append(b))
 	}
-	return b
+	return s.overlaps.append(b)
 }
 
 func readStrata(r *wire.Reader) (s strata) {
@@ -89,6 +123,9 @@ func readStrata(r *wire.Reader) (s strata) {
 		if i > 0 && s.periods[i].From <= s.periods[i-1].From {
 			r.Fail("period %d is not after the one before it", i)
 		}
+	}
+	if r.Err() == nil && r.Len() > 0 {
+		s.overlaps = readOverlaps(r, s.periods)
 	}
 	return s
 }
@@ -105,9 +142,10 @@ func (t *Tracker) SetPeriods(periods Periods, now int64) {
 		for _, j := range t.visitors {
 			j.leave(&forgotten)
 		}
-		old = strata{Periods{{}}, [][2]counts{forgotten.visitors}}
+		old = strata{Periods{{}}, [][2]counts{forgotten.visitors}, nil}
 	}
-	t.table.strata = strata{periods, make([][2]counts, len(periods))}
+	maps.DeleteFunc(old.overlaps, func(key [2]periodSide, _ overlap) bool { return key[0].from < periods[0].From })
+	t.table.strata = strata{periods, make([][2]counts, len(periods)), old.overlaps}
 	for i, p := range old.periods {
 		if at := periods.index(p.From); at >= 0 {
 			t.table.strata.visitors[at] = old.visitors[i]
@@ -120,18 +158,25 @@ func (t *Tracker) SetPeriods(periods Periods, now int64) {
 func (t *Table) Lift(percent float64) factorial.Lift {
 	s := t.strata
 	if len(s.periods) == 0 {
-		s = strata{Periods{{0, percent}}, [][2]counts{t.visitors}}
+		s = strata{Periods{{0, percent}}, [][2]counts{t.visitors}, nil}
 	}
 	var all []factorial.Stratum
 	for i, v := range s.visitors {
 		treated, holdout := t.arm(v[0]), t.arm(v[1])
-		if !t.OwnHoldout && lacksHoldout(float64(treated.Users), float64(holdout.Users), s.periods[i].Percent/100) {
-			all = append(all, factorial.Stratum{Treated: treated}, factorial.Stratum{Holdout: holdout})
-		} else {
-			all = append(all, factorial.Stratum{Treated: treated, Holdout: holdout})
-		}
+		skipped := !t.OwnHoldout && lacksHoldout(float64(treated.Users), float64(holdout.Users), s.periods[i].Percent/100)
+		all = append(all, factorial.Stratum{Treated: treated, Holdout: holdout, Skipped: skipped})
 	}
-	return factorial.StratifiedLift(all, t.rules.Numeric)
+	var shared []factorial.Overlap
+	for _, key := range s.overlaps.keys() {
+		o := s.overlaps[key]
+		a, b := t.arm(o.earlier), t.arm(o.later)
+		shared = append(shared, factorial.Overlap{
+			Strata:  [2]int{s.periods.index(key[0].from), s.periods.index(key[1].from)},
+			Holdout: [2]bool{key[0].holdout, key[1].holdout},
+			Users:   a.Users, Repeated: o.repeated, Sums: [2]float64{a.Sum, b.Sum}, Products: (t.arm(o.both).SumSq - a.SumSq - b.SumSq) / 2,
+		})
+	}
+	return factorial.StratifiedLift(all, shared, t.rules.Numeric)
 }
 
 // lacksHoldout reports whether too few visitors are held out for a share, by a one-sided G-test.

@@ -11,8 +11,8 @@ import (
 
 const (
 	dayMillis = 24 * hourMillis
-	// maxTimed bounds the counts by time, about 30 MB. With more, all times are pooled.
-	maxTimed = 250_000
+	// maxTimed bounds the counts by time, about 60 MB. With more, all times are pooled.
+	maxTimed = 500_000
 	// mature is the age of exposures whose window is over.
 	mature = delayBins
 	// undated is the slot of forgotten exposures whose day is not known.
@@ -40,22 +40,52 @@ func (t *Table) momentOf(at int64) moment {
 	return m
 }
 
+// turn says whether an exposure follows another one of its visitor within a window. Those that do
+// bring less, with first touch almost nothing, and a variant that has just gained traffic has few
+// of them. So variants are compared within turns.
+type turn uint8
+
+const (
+	firstTurn turn = iota
+	laterTurn
+	unknownTurn // the exposure is forgotten, or the one before it
+	turns
+)
+
+func (j *Journey) turn(rules *Rules, i int) turn {
+	switch {
+	case i > 0 && j.touches[i].At-j.touches[i-1].At <= rules.Window:
+		return laterTurn
+	case i == 0 && j.totals[0].exposures+j.totals[1].exposures > uint64(len(j.touches)):
+		return unknownTurn
+	}
+	return firstTurn
+}
+
 // timed is what exposures are counted by in time. Visitors of full weight are one class.
 type timed struct {
 	class
 	moment
+	turn turn
 }
 
 func (k timed) compare(o timed) int {
-	return cmp.Or(cmp.Compare(k.slot, o.slot), k.class.compare(o.class), cmp.Compare(k.age, o.age))
+	return cmp.Or(cmp.Compare(k.turn, o.turn), cmp.Compare(k.slot, o.slot), k.class.compare(o.class), cmp.Compare(k.age, o.age))
 }
 
 // forgotten returns the exposures that were counted and are not remembered. They are by day where
 // that is known: the counts by day have no contexts.
 func (t *Table) forgotten() map[timed]*counts {
 	var rest map[timed]*counts
+	turn := firstTurn // as long as nobody returns
+	for k := range t.visits.timed {
+		if k.turn != firstTurn {
+			turn = unknownTurn
+			break
+		}
+	}
 	at := func(p place, slot int64) *counts {
-		return entry(&rest, timed{class{place{variant: p.variant, cell: p.cell}, maxWeight}, moment{slot, mature}})
+		return entry(&rest, timed{class{place{variant: p.variant, cell: p.cell}, maxWeight}, moment{slot, mature}, turn})
 	}
 	least, most := uint64(math.MaxUint64), uint64(0)
 	for p, c := range t.cells {
@@ -81,8 +111,8 @@ func (t *Table) forgotten() map[timed]*counts {
 	return rest
 }
 
-// series divides what was observed by time.
-func (t *Table) series(observed []factorial.Observed) (series factorial.Series) {
+// series divides what was observed by turn and time.
+func (t *Table) series(observed []factorial.Observed) []factorial.Series {
 	if len(t.visits.timed) > maxTimed {
 		return nil
 	}
@@ -95,11 +125,12 @@ func (t *Table) series(observed []factorial.Observed) (series factorial.Series) 
 		entry(&all, k).add(*c)
 	}
 	keys := slices.SortedFunc(maps.Keys(all), timed.compare)
+	series := make([]factorial.Series, turns)
 	for i, k := range keys {
-		if i == 0 || k.slot != keys[i-1].slot {
-			series = append(series, nil)
+		if len(series[k.turn]) == 0 || k.slot != keys[i-1].slot {
+			series[k.turn] = append(series[k.turn], nil)
 		}
-		slot := &series[len(series)-1]
+		slot := &series[k.turn][len(series[k.turn])-1]
 		if len(*slot) == 0 || k.place != keys[i-1].place {
 			*slot = append(*slot, factorial.Part{Of: index[k.place]})
 		}

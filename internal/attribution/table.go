@@ -60,11 +60,15 @@ type Table struct {
 	strata   strata
 	days     *days // of a tracker's table; nil: they are not counted
 
+	firstPeriodOnly bool // see Tracker.StoreFirstPeriodOnly
+
 	// Of a table as of a time:
 	now    int64
 	young  map[youngPlace]uint64 // exposures that are younger than the window
 	visits visits
 	waits  waits
+	// uncompared has the remembered exposures of periods without a holdout.
+	uncompared map[dayPlace]*counts
 }
 
 // youngPlace is where young exposures are counted.
@@ -79,7 +83,7 @@ func NewTable(rules Rules) *Table { return &Table{rules: rules, cells: make(map[
 // clone returns a copy that does not change with the table.
 func (t *Table) clone() *Table {
 	c := *t
-	c.strata.visitors = slices.Clone(t.strata.visitors)
+	c.strata.visitors, c.strata.overlaps = slices.Clone(t.strata.visitors), maps.Clone(t.strata.overlaps)
 	c.cells = make(map[place]*counts, len(t.cells))
 	for p, n := range t.cells {
 		own := *n
@@ -126,7 +130,13 @@ func (t *Table) survey(j *Journey) {
 			}
 			t.young[youngPlace{place{x.Variant, x.Holdout, x.Cell}, m}]++
 		}
-		t.visits.add(&x.Exposure, m, t.rules.value(x.hits, x.amount))
+		value := t.rules.value(x.hits, x.amount)
+		t.visits.add(&x.Exposure, m, j.turn(&t.rules, i), value)
+		if t.days != nil && t.strata.periods.withoutHoldout(x.At, x.At) {
+			if p, counted := t.days.place(&x.Exposure); counted {
+				entry(&t.uncompared, p).give(value)
+			}
+		}
 	}
 	t.visits.next()
 	t.strata.add(&t.rules, j.touches)

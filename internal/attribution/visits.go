@@ -38,12 +38,13 @@ type classCounts struct{ exposures, visitors counts }
 type visit struct {
 	place
 	moment
+	turn  turn
 	value int64
 }
 
 // add notes an exposure of the present visitor.
-func (v *visits) add(e *Exposure, m moment, value int64) {
-	v.visitor = append(v.visitor, visit{place{variant: e.Variant, cell: e.Cell}, m, value})
+func (v *visits) add(e *Exposure, m moment, turn turn, value int64) {
+	v.visitor = append(v.visitor, visit{place{variant: e.Variant, cell: e.Cell}, m, turn, value})
 }
 
 // next counts the present visitor.
@@ -60,7 +61,7 @@ func (v *visits) next() {
 			c.exposures.give(x.value)
 			total.add(sumOf(x.value))
 			if len(v.timed) <= maxTimed {
-				entry(&v.timed, timed{class{x.place, max(n, maxWeight)}, x.moment}).give(x.value)
+				entry(&v.timed, timed{class{x.place, max(n, maxWeight)}, x.moment, x.turn}).give(x.value)
 			}
 			if n > maxWeight {
 				entry(&v.heavy, class{x.place, n}).give(x.value)
@@ -146,6 +147,6 @@ func (t *Table) Weighted() []factorial.Observed {
 		}
 		o.Outstanding = max(n-trials, 0)
 	}
-	t.series(observed).Adjust(observed, t.rules.Numeric)
+	factorial.Adjust(observed, t.rules.Numeric, t.series(observed)...)
 	return observed
 }

@@ -12,6 +12,9 @@ type CreateOptimization struct {
 // LevelPeriods is the level from which an optimization stores when its holdout changed.
 const LevelPeriods = 8
 
+// LevelOverlaps is the level from which an optimization stores all periods of a forgotten visitor.
+const LevelOverlaps = 9
+
 // UpdateOptimization changes the given fields of an optimization.
 type UpdateOptimization struct {
 	ID    string             `json:"id"`

@@ -24,6 +24,21 @@ type Lift struct {
 	TreatedUsers  uint64
 }
 
+// Reason says why there is no lift, given all who were held out. It is empty if there is one.
+func (l *Lift) Reason(holdout Arm) string {
+	switch {
+	case l.Known:
+		return ""
+	case l.HoldoutUsers == 0:
+		return "no_holdout_users"
+	case l.TreatedUsers == 0:
+		return "no_treated_users"
+	case holdout.Sum <= 0:
+		return "holdout_not_positive"
+	}
+	return "holdout_not_comparable"
+}
+
 // MeasureLift compares the treated with the held out:
 //
 //	L = 100·(m − h)/h,  se = 100·√(V_m/h² + m²·V_h/h⁴)
@@ -33,16 +48,50 @@ type Lift struct {
 // (G. Casella, R. L. Berger, Statistical Inference, 5.5.4). The interval is
 // L ± 1.96·se, p that of z = L/se.
 func MeasureLift(treated, holdout Arm, numeric bool) Lift {
-	return StratifiedLift([]Stratum{{treated, holdout}}, numeric)
+	return StratifiedLift([]Stratum{{Treated: treated, Holdout: holdout}}, nil, numeric)
 }
 
 // Stratum has visitors who all had the same chance to be held out.
-type Stratum struct{ Treated, Holdout Arm }
+type Stratum struct {
+	Treated, Holdout Arm
+	Skipped          bool // they are counted, but not compared
+}
+
+// Overlap has the visitors who are in two strata, on one side of each.
+type Overlap struct {
+	Strata   [2]int
+	Holdout  [2]bool
+	Users    uint64
+	Repeated uint64     // how many to take off the visitors of the side, so that each counts once
+	Sums     [2]float64 // of their values in each stratum
+	Products float64    // the sum of the products of both values
+}
+
+// covariance returns what the overlap adds to the variance of m/h, where the strata have so much
+// weight in all.
+func (o *Overlap) covariance(strata []Stratum, weights, m, h float64) float64 {
+	var means [2]float64
+	factor := 2.0
+	for i, at := range o.Strata {
+		s := &strata[at]
+		if s.weight() == 0 {
+			return 0
+		}
+		arm, slope := s.Treated, 1/h
+		if o.Holdout[i] {
+			arm, slope = s.Holdout, -m/(h*h)
+		}
+		means[i] = arm.Sum / float64(arm.Users)
+		factor *= slope * s.weight() / weights / float64(arm.Users)
+	}
+	return factor * (o.Products - means[0]*o.Sums[1] - means[1]*o.Sums[0] + float64(o.Users)*means[0]*means[1])
+}
 
 // StratifiedLift is MeasureLift with m and h as weighted means over strata. Both sides have the
 // same weights, n_m·n_h/(n_m + n_h), which gives the Mantel-Haenszel ratio (S. Greenland, J. M.
 // Robins, Biometrics 41, 1985). A stratum with one side only has no weight.
-func StratifiedLift(strata []Stratum, numeric bool) (l Lift) {
+// The variance is clustered by visitor.
+func StratifiedLift(strata []Stratum, overlaps []Overlap, numeric bool) (l Lift) {
 	var weights, m, h, vm, vh float64
 	var treated, holdout uint64 // who are compared
 	for i := range strata {
@@ -61,13 +110,22 @@ func StratifiedLift(strata []Stratum, numeric bool) (l Lift) {
 		mean, variance = s.Holdout.mean(numeric)
 		h, vh = h+w*mean, vh+w*w*variance
 	}
+	variance := vm/(h*h) + m*m*vh/(h*h*h*h)
+	for _, o := range overlaps {
+		variance += o.covariance(strata, weights, m, h)
+		if o.Holdout[1] {
+			l.HoldoutUsers -= o.Repeated
+		} else {
+			l.TreatedUsers -= o.Repeated
+		}
+	}
 	if !(h > 0) {
 		return l
 	}
 	l.Known = true
 	l.Percent = 100 * (m - h) / h
-	l.SE = 100 * math.Sqrt(vm/(h*h)+m*m*vh/(h*h*h*h))
-	if min(treated, holdout) < MinLiftUsers || !(l.SE > 0) {
+	l.SE = 100 * math.Sqrt(max(variance, 0))
+	if min(treated, holdout, l.TreatedUsers, l.HoldoutUsers) < MinLiftUsers || !(l.SE > 0) {
 		return l
 	}
 	const z = 1.96 // as experimenters write it; the quantile is 1.959964
@@ -78,6 +136,9 @@ func StratifiedLift(strata []Stratum, numeric bool) (l Lift) {
 }
 
 func (s *Stratum) weight() float64 {
+	if s.Skipped {
+		return 0
+	}
 	m, h := float64(s.Treated.Users), float64(s.Holdout.Users)
 	return m * h / max(m+h, 1)
 }

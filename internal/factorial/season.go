@@ -37,10 +37,11 @@ const (
 // (N. E. Breslow, N. E. Day, Statistical Methods in Cancer Research II, chapter 4). Afterwards each
 // rate is θ_i, that of an average slot, with as much evidence as comparisons within slots give.
 // Where rates look steady nothing changes: pooling has more power then.
-func (s Series) Adjust(observed []Observed, numeric bool) {
+// Each series has one kind of exposures; slots of different series are never joined.
+func Adjust(observed []Observed, numeric bool, series ...Series) {
 	totals := make([]Part, len(observed))
 	var gains, losses, trials, sum, squares float64
-	for _, slot := range s {
+	for _, slot := range slices.Concat(series...) {
 		for _, p := range slot {
 			totals[p.Of].Trials += p.Trials
 			totals[p.Of].Sum += max(p.Sum, 0)
@@ -53,7 +54,11 @@ func (s Series) Adjust(observed []Observed, numeric bool) {
 	if len(observed) < 2 || !(sum > 0 && squares > 0) || losses >= maxLosses*gains {
 		return
 	}
-	if s = s.joined(totals, slotRewards*trials*squares/(sum*sum)); len(s) < 2 || s.steady(observed, totals) {
+	var s Series
+	for _, kind := range series {
+		s = append(s, kind.joined(totals, slotRewards*trials*squares/(sum*sum))...)
+	}
+	if len(s) < 2 || s.steady(observed, totals) {
 		return
 	}
 	effects := s.fit(totals, seasonPrior*squares/sum)
@@ -93,6 +98,8 @@ func (s Series) joined(totals []Part, enough float64) (joined Series) {
 	}
 	if last := len(joined) - 1; last >= 0 {
 		joined[last] = summed(append(joined[last], open...))
+	} else if len(open) > 0 {
+		joined = Series{summed(open)}
 	}
 	return joined
 }

@@ -38,7 +38,7 @@ func TestSeasonsMakeNoWinner(t *testing.T) {
 				} else if z < -1.645 {
 					second[i] += 100.0 / runs
 				}
-				s.Adjust(o, false)
+				Adjust(o, false, s)
 			}
 		}
 		t.Logf("0.2 and %v, times %v: they win %.1f and %.1f %%, pooled %.1f and %.1f %%", c.rate, c.factor, first[1], second[1], first[0], second[0])
@@ -62,7 +62,7 @@ func TestAdjustedCountsAreValid(t *testing.T) {
 			}
 		}
 		numeric := run%2 == 0
-		s.Adjust(observed, numeric)
+		Adjust(observed, numeric, s)
 		for _, o := range observed {
 			if !(o.Outstanding >= 0 && o.Trials() >= 0 && o.Sum >= 0 && o.SumSq < math.Inf(1) && (numeric || o.Sum <= o.Trials()+1e-6)) {
 				t.Fatalf("%v gives %+v", s, o)

@@ -213,7 +213,7 @@ func applyRecordEvents(m *Machine, ctx *entryContext, h *command.Header, payload
 		}
 	}
 	for _, rt := range touched {
-		rt.Actor.Send(&actors.RecordEvents{Index: ctx.index, At: int64(ctx.at), Periods: rt.Record().Periods, Events: rt.batch, Pending: ctx.pending})
+		rt.Actor.Send(&actors.RecordEvents{Index: ctx.index, At: int64(ctx.at), Periods: rt.Record().Periods, Overlaps: m.Catalogue.Settings().Level >= command.LevelOverlaps, Events: rt.batch, Pending: ctx.pending})
 		rt.batch = nil
 	}
 	if h.Tenant == "" {

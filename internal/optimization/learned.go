@@ -106,7 +106,11 @@ func (l *Learned) Record(e *Event, now int64) Outcome {
 func (l *Learned) CountDays(now int64) { l.tracker.CountDays(now) }
 
 // SetPeriods has visitors counted by the periods of the optimization.
-func (l *Learned) SetPeriods(p attribution.Periods, now int64) { l.tracker.SetPeriods(p, now) }
+// Without overlaps, only the first period of a forgotten visitor is stored.
+func (l *Learned) SetPeriods(p attribution.Periods, overlaps bool, now int64) {
+	l.tracker.SetPeriods(p, now)
+	l.tracker.StoreFirstPeriodOnly(!overlaps)
+}
 
 // bind lets a visitor keep a variant, unless it keeps another one.
 func (l *Learned) bind(e *Event, now int64) {

@@ -85,6 +85,16 @@ func (t *Trained) Chance(cell uint64, variant int) float64 {
 // Winner returns the variant that is most probably the best in a context cell.
 func (t *Trained) Winner(cell uint64) int { return int(t.winners[t.rowOf(cell)]) }
 
+// WinnerShares returns by variant the share of the visitors in whose context it is the winner, over
+// the contexts as they were seen.
+func (t *Trained) WinnerShares() []float64 {
+	shares := make([]float64, len(t.variants))
+	for r, winner := range t.winners {
+		shares[winner] += t.rows[r].share
+	}
+	return shares
+}
+
 // Model returns what was learned.
 func (t *Trained) Model() Model { return t.model }
 

@@ -167,6 +167,7 @@ type MeasuredLift struct {
 	P            *float64 `json:"p_value"`
 	HoldoutUsers uint64   `json:"holdout_users"`
 	TreatedUsers uint64   `json:"treated_users"`
+	Reason       string   `json:"reason,omitempty"` // why Percent is nil
 }
 
 // Exposure is that a visitor was shown a variant elsewhere.

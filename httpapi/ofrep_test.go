@@ -160,6 +160,7 @@ func TestFlagsInBulk(t *testing.T) {
 	ask(200, a.service, `{"targetingKey":"w"}`, etag)
 	now = now.Add(flagsFresh)
 	ask(200, a.service, visitor, etag)
+	a.must(200, post, "/api/v2/models/"+first.ModelID+"/train", a.editor, "")
 	a.must(200, patch, "/api/v2/optimizations/"+first.ID, a.editor, `{"status":"completed"}`)
 	ask(200, a.service, visitor, etag)
 	ask(200, a.service, fmt.Sprintf(`{"targetingKey":"v","flags":[%q,"Other","none"]}`, first.ID))

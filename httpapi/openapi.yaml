@@ -3330,7 +3330,9 @@ paths:
       x-role: editor
       summary: Change an optimization
       description: |
-        Of a `completed` optimization everyone gets the winner of their context; an `archived` one serves nothing (409).
+        Of a `completed` optimization everyone gets the winner of their context; an `archived` one serves nothing (409) until it is `live` again.
+        Completing is 409 if there are observations and the model was never trained.
+        Another `model_type`, `training_data_config` or `excluded_combinations` is 400.
       parameters:
         - {$ref: "#/components/parameters/OptimizationID"}
         - {$ref: "#/components/parameters/Tenant"}
@@ -3371,7 +3373,7 @@ paths:
       x-role: editor
       summary: Make a new model after the old one was deleted
       description: |
-        What was observed stays; the new model is trained from it.
+        What was observed stays; train the new model to learn from it. While the optimization is `completed` this is 409.
       parameters:
         - {$ref: "#/components/parameters/OptimizationID"}
         - {$ref: "#/components/parameters/Tenant"}
@@ -4950,7 +4952,7 @@ components:
         exposures: {type: integer, format: int64}
         conversions: {type: number, format: double, description: the sum of the rewards that were credited}
         rate: {type: [number, "null"], format: double, description: "conversions per exposure; an exposure younger than the conversion window counts by the share of rewards that come within its age"}
-        weight: {type: number, format: double, description: share of all visitors who are given it by the model}
+        weight: {type: number, format: double, description: "share of all new visitors who are given it by the model: prob_best × (1 − holdout) while live, the share whose winner it is when completed, 0 when archived"}
         prob_best: {type: number, format: double}
         expected_reward_mean: {type: [number, "null"], format: double}
         expected_reward_lo: {type: [number, "null"], format: double}
@@ -4966,6 +4968,7 @@ components:
         p_value: {type: [number, "null"], format: double}
         holdout_users: {type: integer, format: int64}
         treated_users: {type: integer, format: int64}
+        reason: {type: string, enum: [no_holdout_users, no_treated_users, holdout_not_positive, holdout_not_comparable], description: why lift_percent is null}
     V2Results:
       type: object
       required: [optimization_id, model_id, model_status, variants, factor_importance, measured_lift, immature_exposures, meta]
@@ -4998,7 +5001,7 @@ components:
         holdout: {$ref: "#/components/schemas/V2DayFigures"}
         variants:
           type: array
-          description: held-out visitors included
+          description: held-out visitors included, and periods without a holdout, which `treated` leaves out
           items: {$ref: "#/components/schemas/V2VariantOfDay"}
     V2DayFigures:
       type: object
@@ -5296,7 +5299,7 @@ components:
         variant: {$ref: "#/components/schemas/V2Variant"}
         exposures: {type: integer, format: int64}
         rewards: {type: number, format: double}
-        weight: {type: number, format: double}
+        weight: {type: number, format: double, description: as in the results of the optimization}
         prob_best: {type: number, format: double}
         expected_reward: {$ref: "#/components/schemas/V2IntervalOrNull"}
     V2ModelState:

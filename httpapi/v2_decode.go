@@ -115,10 +115,18 @@ func (d *decoder) origins() []string {
 }
 
 // optimizationPatch reads the body of PATCH on an optimization.
-func (rq *request) optimizationPatch() (*optimization.Patch, error) {
-	c := &optimization.Patch{}
+// fixed has the fields that were given and cannot be changed.
+func (rq *request) optimizationPatch() (c *optimization.Patch, fixed map[string]any, err error) {
+	c, fixed = &optimization.Patch{}, map[string]any{}
 	d := &rq.decoder
-	err := rq.form(fields{
+	err = rq.form(fields{
+		"model_type":            d.unlessNull(func() { fixed["model_type"] = d.name() }),
+		"excluded_combinations": d.unlessNull(func() { fixed["excluded_combinations"] = items(d, maxReadExcluded, rq.combination) }),
+		"training_data_config": d.unlessNull(func() {
+			config := optimization.TrainingDataConfig{ContextFactors: []factorial.Factor{}}
+			d.trainingDataConfig(&config)
+			fixed["training_data_config"] = config
+		}),
 		"name":               given(&c.Name, d.name),
 		"status":             given(&c.Status, oneOf(d, optimization.Live, optimization.Completed, optimization.Archived)),
 		"holdout_percentage": given(&c.HoldoutPercentage, d.holdout),
@@ -133,7 +141,7 @@ func (rq *request) optimizationPatch() (*optimization.Patch, error) {
 			}
 		},
 	})
-	return c, err
+	return c, fixed, err
 }
 
 // biasBody reads the body of a training: {} and nothing at all are none.

@@ -89,7 +89,7 @@ func (s *Server) optimizationModelState(rq *request) error {
 }
 
 func variantStates(st *optimizations.State) []api.VariantState {
-	allowed := st.Plan.Space.Allowed()
+	allowed, weights := st.Plan.Space.Allowed(), st.Weights(st.Plan, st.Trained)
 	out := make([]api.VariantState, 0, len(allowed))
 	for _, variant := range allowed {
 		v := int(variant)
@@ -99,7 +99,7 @@ func variantStates(st *optimizations.State) []api.VariantState {
 			expected := intervalOf(t.Expected)
 			x.Exposures, x.Rewards, x.ProbBest, x.ExpectedReward = t.Exposures, t.Rewards, t.ProbBest, &expected
 		}
-		x.Weight = x.ProbBest * (1 - st.HoldoutPercentage/100)
+		x.Weight = weights[v]
 		out = append(out, x)
 	}
 	return out

@@ -1,6 +1,9 @@
 package httpapi
 
 import (
+	"bytes"
+	"encoding/json"
+	"maps"
 	"slices"
 
 	"github.com/valyala/fasthttp"
@@ -84,12 +87,31 @@ func (s *Server) getOptimization(rq *request) error {
 }
 
 func (s *Server) updateOptimization(rq *request) error {
-	changes, err := rq.optimizationPatch()
+	changes, fixed, err := rq.optimizationPatch()
+	if err == nil && len(fixed) > 0 {
+		err = s.checkUnchanged(rq, fixed)
+	}
 	if err != nil {
 		return err
 	}
 	d, receipt, err := s.engine.Optimizations.Update(rq.ctx, rq.write(), rq.param(), changes)
 	return rq.replyOptimization(fasthttp.StatusOK, d, receipt, err)
+}
+
+// checkUnchanged refuses other values of fields that cannot be changed. A client may send back what it got.
+func (s *Server) checkUnchanged(rq *request, fixed map[string]any) error {
+	d, err := s.engine.Optimizations.Get(rq.tenant(), rq.param())
+	if err != nil {
+		return err
+	}
+	stored := map[string]any{"model_type": d.ModelType, "training_data_config": d.TrainingDataConfig, "excluded_combinations": d.Excluded}
+	for _, name := range slices.Sorted(maps.Keys(fixed)) {
+		got, _ := json.Marshal(fixed[name]) // what cannot be written differs
+		if want, _ := json.Marshal(stored[name]); !bytes.Equal(got, want) {
+			return decision.Invalid(name, "cannot be changed; make a new optimization")
+		}
+	}
+	return nil
 }
 
 func (s *Server) createOptimizationModel(rq *request) error {
@@ -130,9 +152,11 @@ func dayResults(r *optimizations.Results, now decision.Time) []api.OptimizationD
 			out = append(out, api.OptimizationDay{Date: d.Date, Immature: int64(now) < end+r.Plan.Rules.Window, Variants: []api.VariantOfDay{}})
 		}
 		day := &out[len(out)-1]
-		if d.Holdout {
+		switch {
+		case d.Uncompared:
+		case d.Holdout:
 			addDay(&day.Holdout, d)
-		} else {
+		default:
 			addDay(&day.Treated, d)
 		}
 		if n := len(day.Variants); n == 0 || day.Variants[n-1].Number != d.Variant+1 {
@@ -168,7 +192,7 @@ func (s *Server) optimizationResults(rq *request) error {
 			answer.Importance[r.Plan.Space.Design[f].Name] = share
 		}
 	}
-	answer.Lift = api.MeasuredLift{HoldoutUsers: r.Lift.HoldoutUsers, TreatedUsers: r.Lift.TreatedUsers}
+	answer.Lift = api.MeasuredLift{HoldoutUsers: r.Lift.HoldoutUsers, TreatedUsers: r.Lift.TreatedUsers, Reason: r.NoLift}
 	if l := &r.Lift; l.Known {
 		answer.Lift.Percent, answer.Lift.SE = &l.Percent, &l.SE
 		if l.Tested {
@@ -179,7 +203,7 @@ func (s *Server) optimizationResults(rq *request) error {
 }
 
 func variantResults(r *optimizations.Results) []api.VariantFigures {
-	allowed := r.Plan.Space.Allowed()
+	allowed, weights := r.Plan.Space.Allowed(), r.Weights(r.Plan, r.Trained)
 	out := make([]api.VariantFigures, 0, len(allowed))
 	for _, variant := range allowed {
 		v, c := int(variant), r.Counts[variant]
@@ -193,7 +217,7 @@ func variantResults(r *optimizations.Results) []api.VariantFigures {
 			t := &r.Trained.Variants()[v]
 			x.ProbBest, x.Mean, x.Lower, x.Upper = t.ProbBest, &t.Expected.Mean, &t.Expected.Lower, &t.Expected.Upper
 		}
-		x.Weight = x.ProbBest * (1 - r.HoldoutPercentage/100)
+		x.Weight = weights[v]
 		out = append(out, x)
 	}
 	return out

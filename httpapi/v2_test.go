@@ -752,3 +752,43 @@ func TestWebPage(t *testing.T) {
 	a.must(200, patch, one, a.editor, `{"public_serve":false}`)
 	a.must(401, post, one+"/reward", "", fmt.Sprintf(`{"token":%q}`, served.Token)).failureV2(t)
 }
+
+func TestCompletionNeedsAWinner(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(fmt.Sprintf(pageBody, "mab", 10))
+	path := "/api/v2/optimizations/" + o.ID
+	exposures, rewards := seen(o.ID, `{"headline":"long","badge":true}`, 0, 100, 95, func(i int) string { return fmt.Sprint("v", i) })
+	a.ingested("exposures", exposures)
+	a.ingested("rewards", rewards)
+	a.must(409, patch, path, a.editor, `{"status":"completed"}`)
+	a.must(200, post, "/api/v2/models/"+o.ModelID+"/train", a.editor, "")
+	a.must(200, patch, path, a.editor, `{"status":"completed"}`)
+	a.serves(o.ID, a.viewer, "late", "")
+	var r struct {
+		Variants []struct{ Weight float64 }
+		Days     []struct{ Treated struct{ Exposures int } }
+		Lift     struct{ Reason string } `json:"measured_lift"`
+	}
+	a.must(200, get, path+"/results?by=day", a.viewer, "").into(t, &r)
+	if r.Variants[3].Weight != 1 || r.Days[0].Treated.Exposures != 0 || r.Lift.Reason != "no_holdout_users" {
+		t.Errorf("got %+v, want all weight on the winner, nobody treated today, and why there is no lift", r)
+	}
+	a.must(200, http.MethodDelete, "/api/v2/models/"+o.ModelID, a.admin, "")
+	a.must(409, post, path+"/models", a.editor, "")
+	a.must(200, patch, path, a.editor, `{"status":"archived"}`)
+	var m struct{ ID string }
+	a.must(201, post, path+"/models", a.editor, "").into(t, &m)
+	a.must(409, patch, path, a.editor, `{"status":"completed"}`)
+	a.must(200, post, "/api/v2/models/"+m.ID+"/train", a.editor, "")
+	a.must(200, patch, path, a.editor, `{"status":"completed"}`)
+}
+
+func TestPatchRefusesWhatCannotChange(t *testing.T) {
+	a, body := startAPI(t), fmt.Sprintf(pageBody, "mab", 10)
+	path := "/api/v2/optimizations/" + a.optimization(body).ID
+	for _, other := range []string{`{"excluded_combinations":[{"badge":true}]}`, `{"model_type":"cmab"}`, strings.Replace(body, "last_touch", "first_touch", 1)} {
+		a.must(400, patch, path, a.editor, other)
+	}
+	a.must(200, patch, path, a.editor, body)
+	a.must(200, patch, path, a.editor, `{"excluded_combinations":[]}`)
+}

@@ -252,6 +252,9 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 	l := &r.Lift
 	fmt.Fprintf(w, "\nlift         %s (%s to %s), p %s; %d treated visitors, %d held out\n",
 		signed(l.Percent), signed(l.Lower), signed(l.Upper), decimal(l.P), l.TreatedUsers, l.HoldoutUsers)
+	if l.Reason != "" {
+		fmt.Fprintf(w, "no lift      %s\n", l.Reason)
+	}
 	if r.Immature > 0 {
 		fmt.Fprintf(w, "immature     %d exposures: younger than the conversion window; rates allow for the rewards that are still to come\n", r.Immature)
 	}

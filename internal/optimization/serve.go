@@ -41,3 +41,24 @@ func (o *Optimization) Propensity(p *Plan, v *View, variant int, cell uint64) fl
 	}
 	return (1 - held) * chance
 }
+
+// Weights returns by variant the share of all new visitors whom the model gives it now. The held out
+// are in no variant's weight. A nil t was never trained.
+func (o *Optimization) Weights(p *Plan, t *posterior.Trained) []float64 {
+	weights := make([]float64, p.Space.Variants())
+	switch {
+	case o.Status == Completed && t != nil:
+		return t.WinnerShares()
+	case o.Status == Completed:
+		weights[factorial.Baseline] = 1
+	case o.Status == Live:
+		for _, v := range p.Space.Allowed() {
+			chance := 1 / float64(len(p.Space.Allowed()))
+			if t != nil {
+				chance = t.Variants()[v].ProbBest
+			}
+			weights[v] = chance * (1 - o.HoldoutPercentage/100)
+		}
+	}
+	return weights
+}

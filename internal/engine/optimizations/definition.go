@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/optimization"
@@ -46,12 +47,47 @@ func (s *Optimizations) Update(ctx context.Context, w core.Write, id string, c *
 	if err := c.Check(); err != nil {
 		return nil, core.Receipt{}, err
 	}
+	if c.Status != nil && *c.Status == optimization.Completed {
+		if err := s.checkWinner(ctx, w.Principal.TenantID, id); err != nil {
+			return nil, core.Receipt{}, err
+		}
+	}
 	return core.Do[*machine.OptimizationDetail](ctx, s.Core, w.Header(command.KindUpdateOptimization), command.UpdateOptimization{ID: id, Patch: *c})
+}
+
+// latest finds an optimization with what was written through other nodes.
+func (s *Optimizations) latest(ctx context.Context, tenant, id string) (*machine.Optimization, error) {
+	if err := s.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	return s.Machine.Directory.Optimization(tenant, id)
+}
+
+// checkWinner refuses to complete an optimization that has observations and was never trained:
+// everyone would get the baseline, whatever they say.
+func (s *Optimizations) checkWinner(ctx context.Context, tenant, id string) error {
+	rt, err := s.latest(ctx, tenant, id)
+	if err != nil {
+		return err
+	}
+	d, p := rt.Record(), rt.Actor.Published()
+	observed := p.Fault == nil && p.View.Seen > 0 || s.warehouses.Observes(tenant)
+	if observed && d.Model.Summary == nil && d.Status != optimization.Completed {
+		return decision.Errorf(decision.KindConflict, "there is no winner: the model was never trained; train it with POST /api/v2/models/%s/train, or archive the optimization", d.Model.ID)
+	}
+	return nil
 }
 
 // CreateModel makes a new model of an optimization whose model was
 // deleted.
 func (s *Optimizations) CreateModel(ctx context.Context, w core.Write, id string) (*machine.OptimizationDetail, core.Receipt, error) {
+	rt, err := s.latest(ctx, w.Principal.TenantID, id)
+	if err != nil {
+		return nil, core.Receipt{}, err
+	}
+	if d := rt.Record(); d.Status == optimization.Completed && d.Model.Status == optimization.ModelArchived {
+		return nil, core.Receipt{}, decision.Errorf(decision.KindConflict, "the optimization is completed, and a new model has no winner; set it to live or archived, make and train the model, then complete it again")
+	}
 	return core.Do[*machine.OptimizationDetail](ctx, s.Core, w.Header(command.KindCreateOptimizationModel), command.CreateOptimizationModel{ID: id, ModelID: core.NewUUID()})
 }
 

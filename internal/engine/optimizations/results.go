@@ -54,6 +54,7 @@ type Results struct {
 	Counts   []VariantCount // by variant
 	Immature uint64         // exposures to which further rewards may be credited
 	Lift     factorial.Lift
+	NoLift   string // why there is none
 	// Days are what the exposures of each day brought, ascending; nil where the observations
 	// come from elsewhere.
 	Days []OfDay
@@ -86,6 +87,7 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 		} else if summary.Lift == nil { // the training found nothing to compare
 			r.Lift = factorial.Lift{HoldoutUsers: r.Lift.HoldoutUsers, TreatedUsers: r.Lift.TreatedUsers}
 		}
+		r.NoLift = r.Lift.Reason(p.View.Arms.Holdout)
 	} else {
 		seen, err := rt.Actor.Observations(ctx)
 		if err != nil {
@@ -97,6 +99,7 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 			r.Counts[o.Variant].Rewards += o.Sum
 		}
 		r.Lift, r.Immature, r.Days = seen.Table.Lift(d.HoldoutPercentage), seen.Table.Immature(), seen.Table.Days()
+		r.NoLift = r.Lift.Reason(seen.Table.Visitors(true))
 	}
 	return r, nil
 }

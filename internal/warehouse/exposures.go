@@ -210,12 +210,6 @@ func (x *exposures) variant(row []Cell) (uint16, error) {
 	return uint16(variant), nil // below factorial.MaxVariants
 }
 
-// NamesHoldout reports whether the rows of NewExposures have the column is_holdout.
-func NamesHoldout(rows Rows[attribution.Exposure]) bool {
-	x, ok := rows.(*exposures)
-	return ok && x.holdout >= 0
-}
-
 // heldOut reports whether the visitor of an exposure was held out.
 func (x *exposures) heldOut(row []Cell, visitor []byte, e *attribution.Exposure) (bool, error) {
 	if x.holdout < 0 {

@@ -4,6 +4,33 @@ import (
 	"github.com/praetor-engine/praetor/internal/attribution"
 )
 
+// Counter makes the table of one request from the streams of a source.
+type Counter struct {
+	Request *Request
+	Limits  Limits
+
+	ownHoldout bool
+}
+
+// Exposures is NewExposures. It notes whether the source says who was held out.
+func (c *Counter) Exposures(m *Mapping, what string, columns []string) (Rows[attribution.Exposure], error) {
+	rows, err := NewExposures(c.Request, m, what, columns)
+	x, ok := rows.(*exposures)
+	c.ownHoldout = ok && x.holdout >= 0
+	return rows, err
+}
+
+// Count reads both streams to their ends. The names are for errors.
+func (c *Counter) Count(e attribution.Stream[attribution.Exposure], exposuresName string, w attribution.Stream[attribution.Reward], rewardsName string) (*attribution.Table, error) {
+	r := c.Request
+	table, err := attribution.Batch(r.Rules, r.Periods, r.Now, Bounded(e, c.Limits, exposuresName), Bounded(w, c.Limits, rewardsName))
+	if err != nil {
+		return nil, err
+	}
+	table.OwnHoldout = c.ownHoldout
+	return table, nil
+}
+
 // Bounded passes a stream on as long as no visitor has more events than the limit.
 func Bounded[E any](s attribution.Stream[E], limits Limits, what string) attribution.Stream[E] {
 	return &bounded[E]{stream: s, most: limits.MaxVisitorRows, what: what}

@@ -114,12 +114,8 @@ func (s *Source) Close() error { return nil }
 
 // Observations reads both files, sorts them and counts.
 func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (*attribution.Table, error) {
-	var ownHoldout bool
-	exposures, err := read(ctx, s, &s.config.Exposures, warehouse.KindExposures, exposureCodec, func(m *warehouse.Mapping, what string, columns []string) (warehouse.Rows[attribution.Exposure], error) {
-		rows, err := warehouse.NewExposures(r, m, what, columns)
-		ownHoldout = warehouse.NamesHoldout(rows)
-		return rows, err
-	})
+	counter := warehouse.Counter{Request: r, Limits: s.options.Limits}
+	exposures, err := read(ctx, s, &s.config.Exposures, warehouse.KindExposures, exposureCodec, counter.Exposures)
 	if err != nil {
 		return nil, err
 	}
@@ -131,14 +127,7 @@ func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (*attri
 		return nil, err
 	}
 	defer rewards.close()
-	table, err := attribution.Batch(r.Rules, r.Periods, r.Now,
-		warehouse.Bounded[attribution.Exposure](exposures, s.options.Limits, what(&s.config.Exposures)),
-		warehouse.Bounded[attribution.Reward](rewards, s.options.Limits, what(&s.config.Rewards)))
-	if err != nil {
-		return nil, err
-	}
-	table.OwnHoldout = ownHoldout
-	return table, nil
+	return counter.Count(exposures, what(&s.config.Exposures), rewards, what(&s.config.Rewards))
 }
 
 // Test opens both files and looks for the columns that every request needs.

@@ -55,12 +55,10 @@ func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (table 
 	case rewards == nil:
 		return nil, warehouse.Fault(warehouse.ReasonSetup, nil, "there is no metric of the kind %s with the name of the reward, %.80q", warehouse.KindReward, r.Reward)
 	}
-	var ownHoldout bool
+	counter := warehouse.Counter{Request: r, Limits: s.options.Limits}
 	err = s.transaction(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		e, err := declare(ctx, s, tx, "exposures", exposures, r, func(columns []string) (warehouse.Rows[attribution.Exposure], error) {
-			rows, err := warehouse.NewExposures(r, &exposures.Mapping, title(exposures), columns)
-			ownHoldout = warehouse.NamesHoldout(rows)
-			return rows, err
+			return counter.Exposures(&exposures.Mapping, title(exposures), columns)
 		})
 		if err != nil {
 			return err
@@ -71,15 +69,12 @@ func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (table 
 		if err != nil {
 			return err
 		}
-		table, err = attribution.Batch(r.Rules, r.Periods, r.Now,
-			warehouse.Bounded[attribution.Exposure](e, s.options.Limits, title(exposures)),
-			warehouse.Bounded[attribution.Reward](w, s.options.Limits, title(rewards)))
+		table, err = counter.Count(e, title(exposures), w, title(rewards))
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	table.OwnHoldout = ownHoldout
 	return table, nil
 }
 

@@ -27,8 +27,8 @@ func everybody(string, string) bool { return true }
 func (l *listener) hear(now int) {
 	at := decision.Time(1000 * now)
 	for _, round := range l.coming[now] {
-		m, known := l.store.Find(1, "t", strconv.Itoa(round), "")
-		if !known {
+		m := l.store.Seek(1, "t", &pending.Question{ID: strconv.Itoa(round)})
+		if m.ID == "" {
 			continue // its window has ended
 		}
 		if m.Counted != nil {

@@ -45,7 +45,7 @@ func TestDecisionsOutliveAPlannedRestart(t *testing.T) {
 		t.Errorf("%d decisions were taken up, want 15000", got)
 	}
 	for i, d := range all {
-		m, ok := again.Find(1, "t1", d.ID, "")
+		m, ok := seek(again, 1, "t1", d.ID, "")
 		if ok != (i >= 5000) {
 			t.Fatalf("decision %d is found: %v", i, ok)
 		}
@@ -75,11 +75,11 @@ func TestErasedCustomersAreForgotten(t *testing.T) {
 	d.ID, d.CustomerID = "another", "nobody-else"
 	s.Remember(d)
 	s.Erase("t2", d.CustomerID)
-	if _, ok := s.Find(1, "t1", d.ID, ""); !ok {
+	if _, ok := seek(s, 1, "t1", d.ID, ""); !ok {
 		t.Error("another tenant's customer was erased")
 	}
 	s.Erase("t1", d.CustomerID)
-	if m, ok := s.Find(1, "t1", d.ID, ""); ok {
+	if m, ok := seek(s, 1, "t1", d.ID, ""); ok {
 		t.Errorf("the customer's decision is still there: %+v", m)
 	}
 	for i := range s.shards {

@@ -31,12 +31,6 @@ type Match struct {
 	Ambiguous bool
 }
 
-// Find is Seek for an outcome that names only its decision and its offer.
-func (s *Store) Find(tenant uint32, tenantID, id, offerID string) (m Match, ok bool) {
-	m = s.Seek(tenant, tenantID, &Question{ID: id, OfferID: offerID})
-	return m, m.ID != ""
-}
-
 // Seek returns a decision with one of its offers, for an outcome that is to be recorded: the
 // first offer without an OfferID. It has no ID when the decision is not remembered, or has no such
 // offer. Until Label is called, the decision's silence does not begin to count.

@@ -48,7 +48,7 @@ func TestMovedDecisions(t *testing.T) {
 		t.Errorf("%d decisions are remembered, want 501", n)
 	}
 	for i, d := range all {
-		got, ok := to.Find(7, "t1", d.ID, "offer-2")
+		got, ok := seek(to, 7, "t1", d.ID, "offer-2")
 		if ok != (i%2 == 0) {
 			t.Fatalf("decision %d is found: %v", i, ok)
 		}

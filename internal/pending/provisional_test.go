@@ -46,7 +46,7 @@ func simulate(t *testing.T, rate float64, delay, spacing decision.Time, seed uin
 		}
 		for i := 0; i < len(coming); i++ {
 			if c := coming[i]; c.at <= now {
-				m, ok := s.Find(1, "t1", c.id, "")
+				m, ok := seek(s, 1, "t1", c.id, "")
 				if !ok {
 					t.Fatal("a decision is not remembered")
 				}
@@ -133,7 +133,7 @@ func TestCountedDecisions(t *testing.T) {
 			t.Fatalf("the silence of decision %s counts twice, or was answered", m.ID)
 		}
 		seen[m.ID] = true
-		got, ok := s.Find(1, "t1", m.ID, "offer-2")
+		got, ok := seek(s, 1, "t1", m.ID, "offer-2")
 		if !ok || got.OfferID != "offer-2" || got.Counted == nil || got.Counted.OfferID != "offer-0" || got.Counted.At != int64(start+1000) || len(got.Counted.OfferAttributes) != 2 {
 			t.Fatalf("the outcome of a decision whose silence counted finds %+v", got)
 		}

@@ -34,6 +34,11 @@ func newDecision(s *Store, at decision.Time, rng *rand.Rand) *Decision {
 	return d
 }
 
+func seek(s *Store, tenant uint32, tenantID, id, offerID string) (m Match, ok bool) {
+	m = s.Seek(tenant, tenantID, &Question{ID: id, OfferID: offerID})
+	return m, m.ID != ""
+}
+
 func wantMatch(t *testing.T, got Match, d *Decision, offer int) {
 	t.Helper()
 	want := Match{
@@ -46,7 +51,7 @@ func wantMatch(t *testing.T, got Match, d *Decision, offer int) {
 	}
 }
 
-func TestFindReturnsWhatWasRemembered(t *testing.T) {
+func TestSeekReturnsWhatWasRemembered(t *testing.T) {
 	s := New(Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20})
 	rng := rand.New(rand.NewPCG(1, 2))
 	var all []*Decision
@@ -59,12 +64,12 @@ func TestFindReturnsWhatWasRemembered(t *testing.T) {
 		all = append(all, d)
 	}
 	for i, d := range all {
-		got, ok := s.Find(1, "t1", d.ID, "")
+		got, ok := seek(s, 1, "t1", d.ID, "")
 		if !ok {
 			t.Fatalf("decision %d (%s) is not found", i, d.ID)
 		}
 		wantMatch(t, got, d, 0)
-		if got, ok = s.Find(1, "t1", d.ID, "offer-2"); !ok {
+		if got, ok = seek(s, 1, "t1", d.ID, "offer-2"); !ok {
 			t.Fatalf("decision %d is not found with its third offer", i)
 		}
 		wantMatch(t, got, d, 2)
@@ -73,8 +78,8 @@ func TestFindReturnsWhatWasRemembered(t *testing.T) {
 		tenant          uint32
 		tenantID, id, o string
 	}{{1, "t1", "client-1", ""}, {1, "t1", all[0].ID, "offer-9"}, {2, "t2", all[0].ID, ""}, {1, "t2", all[0].ID, ""}} {
-		if m, ok := s.Find(c.tenant, c.tenantID, c.id, c.o); ok {
-			t.Errorf("Find(%+v) = %+v, want nothing", c, m)
+		if m, ok := seek(s, c.tenant, c.tenantID, c.id, c.o); ok {
+			t.Errorf("Seek(%+v) = %+v, want nothing", c, m)
 		}
 	}
 	if got := s.Stats(); got.Decisions != 5000 || got.Passed != 0 {
@@ -86,7 +91,7 @@ func TestNumbersAreExact(t *testing.T) {
 	for _, v := range []float64{0, math.Copysign(0, -1), 1, -1, 0.1, maxWhole, -maxWhole, maxWhole - 1, 1 - maxWhole, 1e300, -1e300, math.MaxInt64, 5e-324} {
 		s := New(Options{Bytes: 1 << 20, TenantBytes: 1 << 20})
 		s.Remember(&Decision{ID: "d", At: 1, Window: 1, Offers: []Offer{{ID: "o"}}, Row: decision.Row{{Name: "x", Kind: decision.Number, Num: v}}})
-		m, ok := s.Find(0, "", "d", "")
+		m, ok := seek(s, 0, "", "d", "")
 		if !ok || math.Float64bits(m.Row[0].Num) != math.Float64bits(v) {
 			t.Errorf("%v is remembered as %+v, %v", v, m.Row, ok)
 		}

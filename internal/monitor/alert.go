@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn/predictors"
@@ -174,10 +175,14 @@ func (l *Life) oneClass(date Date) (responses float64, broken bool) {
 	return float64(s.Responses), s.Responses >= leastResponses && (s.Positives == 0 || s.Positives == s.Responses)
 }
 
+// aucLow reports an AUC that is below lowAUC by more than chance explains. The standard error is
+// that of the Mann–Whitney statistic at 0.5, and nearly the same at lowAUC.
 func (l *Life) aucLow(date Date) (auc float64, broken bool) {
 	s := l.sum(date-weekDays+1, date)
 	auc, ok := AUC(&s.Joined[1], &s.Joined[0])
-	return auc, ok && s.Joined[0].Total() >= leastClass && s.Joined[1].Total() >= leastClass && auc < lowAUC
+	const z = 1.645 // 95 %, one-sided
+	n, p := float64(s.Joined[0].Total()), float64(s.Joined[1].Total())
+	return auc, ok && min(n, p) >= leastClass && auc+z*math.Sqrt((n+p+1)/(12*n*p)) < lowAUC
 }
 
 // scoresShifted judges a day by itself or, while it has too few scores, by the day

@@ -1,6 +1,8 @@
 package monitor
 
 import (
+	"math"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -184,5 +186,34 @@ func TestSnooze(t *testing.T) {
 	b.Snooze("t", "x1", at+dayMs, "ann", at)
 	if s, _ := b.Close("t", "b", "x1", ReasonGood, at); s.SnoozedUntil != 0 || s.SnoozedBy != "" {
 		t.Errorf("a closed alert is snoozed: %+v", s)
+	}
+}
+
+// Of 5000 outcomes a tenth are positive. The rule is checked after every 50.
+func TestNoiseOpensNoAUCAlert(t *testing.T) {
+	const runs = 200
+	for _, c := range []struct {
+		auc         float64
+		least, most int
+	}{{0.595, 0, 5}, {0.5, 190, runs}} {
+		rng, shift, opened := rand.New(rand.NewPCG(1, 2)), 2*math.Erfinv(2*c.auc-1), 0
+		for range runs {
+			day := &Day{Date: DateOf(noon)}
+			life, broken := Life{Days: []*Day{day}}, false
+			for i := 1; i <= 5000 && !broken; i++ {
+				class := rng.IntN(10) / 9
+				Counts{{uint32(50 + 7*(rng.NormFloat64()+shift*float64(class))), 1}}.addTo(&day.Joined[class])
+				if i%50 == 0 {
+					_, broken = life.aucLow(day.Date)
+				}
+			}
+			if broken {
+				opened++
+			}
+		}
+		t.Logf("true AUC %v: %d of %d runs open the alert", c.auc, opened, runs)
+		if opened < c.least || opened > c.most {
+			t.Errorf("got %d, want %d to %d", opened, c.least, c.most)
+		}
 	}
 }

@@ -6820,7 +6820,7 @@ components:
         holdoutPercent: {$ref: "#/components/schemas/Percent"}
         autoPromote: {type: boolean, description: "promote a challenger that has won by itself; the challengers are of the champion's family then, and neither draft nor archived in the registry when the experiment becomes active. A new one: false unless given"}
         promoteThreshold: {type: number, format: double, minimum: 0, maximum: 1, description: "least gain in AUC, where it is known of both. A new one: 0.02 unless given"}
-        promoteAfterDays: {type: integer, minimum: 0, maximum: 3650, description: "since the start. A new one: 14 unless given"}
+        promoteAfterDays: {type: integer, minimum: 0, maximum: 3650, description: "since the start or the last change of the split. A new one: 14 unless given"}
         startedAt: {type: [string, "null"], format: date-time, description: "of a new one with the status active: when it began elsewhere. The outcomes since then that are recorded from now on count. Not in the future"}
     ExperimentUpdate:
       type: object

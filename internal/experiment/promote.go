@@ -14,7 +14,7 @@ type PromotionInput struct {
 }
 
 // Promote returns the challenger that is to be promoted by itself, nil when there
-// is none: the experiment is active and asks for it, its split is as planned, it has run for
+// is none: the experiment is active and asks for it, its split is as planned and has run for
 // promoteAfterDays, and the challenger is better than the champion by a test that
 // allows for looking all the time,
 // by 5 % of the champion's rate or more, with an AUC that is promoteThreshold
@@ -22,7 +22,7 @@ type PromotionInput struct {
 // ones the first.
 func (d *Definition) Promote(r *Results, s PromotionInput) *VariantResult {
 	if !d.AutoPromote || r.SRM.Warning || d.Status != StatusActive || s.StartedAt == 0 ||
-		s.Now-s.StartedAt < int64(d.PromoteAfterDays)*dayMillis {
+		s.Now-max(s.StartedAt, r.CountedSince) < int64(d.PromoteAfterDays)*dayMillis {
 		return nil
 	}
 	var best *VariantResult

@@ -231,5 +231,8 @@ func TestPromote(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s: %q is promoted, want %q", c.name, got, c.want)
 		}
+		if results.CountedSince = start + 1; d.Promote(&results, s) != nil {
+			t.Errorf("%s: promoted before the new split has run for promoteAfterDays", c.name)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/experiment"
 )
 
 // MaxFamilyHistory bounds a family's history; beyond it the oldest events go.
@@ -84,13 +85,23 @@ func (t *tenant) membersOf(f *family) []*ModelRecord {
 	return all
 }
 
-// EachChampion calls f with the champion of every family that has one.
+// EachChampion calls f with the champion of every family that has one. For a family without, the
+// champion of its newest paused experiment stands in: it answered until the pause.
 func (c *Catalogue) EachChampion(f func(tenantID, family, modelID string)) {
 	for _, t := range c.tenants {
 		for _, fam := range t.families {
 			if fam.champion != "" {
 				f(t.ID, fam.name, fam.champion)
 			}
+		}
+		paused := map[string]*experimentRecord{}
+		for _, x := range t.experiments {
+			if other := paused[x.Family]; x.Status == experiment.StatusPaused && t.champion(x.Family) == "" && (other == nil || other.sequence < x.sequence) {
+				paused[x.Family] = x
+			}
+		}
+		for name, x := range paused {
+			f(t.ID, name, x.ChampionModelID)
 		}
 	}
 }

@@ -625,3 +625,17 @@ func TestAssignmentAllocs(t *testing.T) {
 		t.Errorf("a score in an experiment: %v allocations, want 0", got)
 	}
 }
+
+func TestAPauseInAFamilyWithoutChampion(t *testing.T) {
+	n := fresh(t, quick)
+	one, two := n.points("one", "f", 1), n.points("two", "f", 2)
+	x := n.experiment(definition("e", "active", one.ID, 1, two.ID, 99))
+	n.alter(x.ID, `{"status":"paused"}`)
+	if variant, model := n.variant("c"); variant != "" || model != one.ID {
+		t.Errorf("got the variant %q of %s, want none and %s", variant, model, one.ID)
+	}
+	n.alter(x.ID, `{"status":"completed"}`)
+	if _, err := n.Machine.Directory.Champion(n.tenant, "f"); err == nil {
+		t.Error("the family has a champion after the experiment")
+	}
+}

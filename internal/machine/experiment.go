@@ -36,11 +36,12 @@ func applyUpdateExperiment(m *Machine, ctx *entryContext, tenant string, c comma
 	if err != nil {
 		return nil, err
 	}
-	m.refreshExperiments()
+	m.refreshChampions()
 	return x, nil
 }
 
 func applyDeleteExperiment(m *Machine, _ *entryContext, tenant string, c command.ExperimentRef) (Nothing, error) {
+	defer m.refreshChampions()
 	return Nothing{}, m.Catalogue.DeleteExperiment(tenant, c.ID)
 }
 

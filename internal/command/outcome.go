@@ -9,6 +9,7 @@ import (
 
 // The binary form of an outcome, the same in the log and in the history:
 //
+//	decided    optional: the byte markTime, then the decision's time as a varint
 //	flags      1 byte   bit 0: conversion value present; bits 1–2: direction;
 //	                    bit 3: what the decision adds is present; bit 4: joined;
 //	                    bit 5: an import's id is present; bit 6: provisional;
@@ -32,7 +33,12 @@ const (
 	flagCounted     = 128
 	directionShift  = 1
 	directionMask   = 3
+	// markTime cannot be flags: no direction has the number 3.
+	markTime = directionMask << directionShift
 )
+
+// LevelDecided is the level of the builds that read the time of an outcome's decision.
+const LevelDecided = 9
 
 // minFieldSize is the encoded size of the shortest field: an empty name and its
 // kind.
@@ -41,6 +47,9 @@ const minFieldSize = 2
 // AppendOutcome appends the outcome as its sender knows it: without what
 // applying it adds (ID, Class, Before).
 func AppendOutcome(b []byte, o *decision.Outcome) []byte {
+	if o.Decided != 0 {
+		b = wire.AppendVarint(append(b, markTime), int64(o.Decided))
+	}
 	flags := byte(o.Direction) << directionShift
 	if o.HasValue {
 		flags |= flagValue
@@ -104,13 +113,19 @@ func decided(o *decision.Outcome) bool { return o.Family != "" || len(o.OfferAtt
 // strings of o share memory with the reader's input.
 func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 	attributes, context, offer := o.Attributes[:0], o.Context[:0], o.OfferAttributes[:0]
-	flags := r.Byte()
+	flags, decidedAt := r.Byte(), int64(0)
+	if flags == markTime {
+		decidedAt, flags = r.Varint(), r.Byte()
+	}
+	if flags&markTime == markTime {
+		r.Fail("unknown direction in the flags %#x", flags)
+	}
 	*o = decision.Outcome{
 		Type: r.String(), CustomerID: r.String(), OfferID: r.String(), CategoryID: r.String(),
 		ChannelID: r.String(), PlacementID: r.String(), ModelID: r.String(), DecisionID: r.String(),
 		IdempotencyKey: r.String(), At: r.Varint(),
 		Direction: decision.Direction(flags >> directionShift & directionMask), Joined: flags&flagJoined != 0,
-		Provisional: flags&flagProvisional != 0,
+		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt),
 	}
 	if flags&flagValue != 0 {
 		o.HasValue, o.ConversionValue = true, r.Float()

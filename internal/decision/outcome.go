@@ -92,6 +92,8 @@ type Outcome struct {
 	ImportID string
 	// Joined: what the outcome did not bring came from its decision.
 	Joined bool
+	// Decided is when a joined decision was made whose id does not say that; 0: not known. See DecidedAt.
+	Decided Time
 	// Before is the customer's history with the offer as it stood before this
 	// outcome; set when applied, it lets training see what a score would have.
 	Before Summary
@@ -144,11 +146,14 @@ func (o *Outcome) Silence() Outcome {
 	return s
 }
 
-// DecidedAt returns when the outcome's decision was made, to the second. Only the engine's own
-// ids of decisions say that.
+// DecidedAt returns when the outcome's decision was made, to the second. It is known of joined
+// outcomes, except those with a client's id from before level 9 of the log.
 func (o *Outcome) DecidedAt() (at Time, ok bool) {
 	if !o.Joined {
 		return 0, false
+	}
+	if o.Decided != 0 {
+		return o.Decided / 1000 * 1000, true
 	}
 	id, ok := ParseDecisionID(o.DecisionID)
 	return Time(id.Seconds) * 1000, ok

@@ -21,7 +21,7 @@ func (n *node) everyTenthAccepts(model string, decisions int, at decision.Time) 
 	n.t.Helper()
 	var accepted []machine.OutcomeInput
 	for i := range decisions {
-		a := n.answer(scoring.Request{ModelID: model, CustomerID: fmt.Sprint("c", i), At: at, Row: number("age", 38), Offers: []scoring.Offer{travel}})
+		a := n.answer(scoring.Request{ModelID: model, DecisionID: n.decisionID(), CustomerID: fmt.Sprint("c", i), At: at, Row: number("age", 38), Offers: []scoring.Offer{travel}})
 		if i%10 == 0 {
 			accepted = append(accepted, machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: strings.Clone(a.DecisionID), Type: "accept", At: int64(at)}})
 		}
@@ -46,17 +46,19 @@ func (n *node) killed(t testing.TB) *node {
 
 // A crash loses the silence of the open decisions, so a training leaves out their acceptances
 // too. A planned restart loses nothing.
-func TestTrainingAfterACrash(t *testing.T) {
+func TestTrainingAfterACrash(t *testing.T) { withBothIDs(t, testTrainingAfterACrash) }
+
+func testTrainingAfterACrash(t *testing.T, clientIDs bool) {
 	for _, c := range []struct {
 		name  string
 		again func(*node, testing.TB) *node
 		rows  int
 	}{{"crash", (*node).killed, 1000}, {"restart", (*node).restart, 2600}} {
-		n := fresh(t, quick)
+		n := fresh(t, quick).naming(clientIDs)
 		m := n.model("m", decision.ContextualBandit)
 		n.everyTenthAccepts(m.ID, 1600, now())
-		n = c.again(n, t)
-		n.everyTenthAccepts(m.ID, 1000, now()+2000)
+		n = c.again(n, t).naming(clientIDs)
+		n.everyTenthAccepts(m.ID, 1000, now()+3000)
 		later := now() + 2*learn.DefaultRewardWindow
 		n.Outcomes.RecordSilence(n.ctx, later)
 		n.snapshot()
@@ -71,12 +73,14 @@ func TestTrainingAfterACrash(t *testing.T) {
 }
 
 // Of the decisions that a crash lost, an experiment has the acceptances alone.
-func TestAnExperimentAfterACrash(t *testing.T) {
-	n := fresh(t, quick)
+func TestAnExperimentAfterACrash(t *testing.T) { withBothIDs(t, testAnExperimentAfterACrash) }
+
+func testAnExperimentAfterACrash(t *testing.T, clientIDs bool) {
+	n := fresh(t, quick).naming(clientIDs)
 	m := n.model("m", decision.ContextualBandit)
 	x := n.experiment(definition("e", "active", m.ID, 50, n.model("other", decision.ContextualBandit, "family", `"`+m.Family+`"`).ID, 50))
 	n.everyTenthAccepts(m.ID, 200, now())
-	n = n.killed(t)
+	n = n.killed(t).naming(clientIDs)
 	n.Outcomes.RecordSilence(n.ctx, now())
 	n.everyTenthAccepts(m.ID, 300, now()+2000)
 	later := now() + 2*learn.DefaultRewardWindow

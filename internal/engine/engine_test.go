@@ -53,12 +53,13 @@ func testLog(t testing.TB) zerolog.Logger {
 type node struct {
 	t testing.TB
 	*Engine
-	dir     string
-	ctx     context.Context
-	tenant  string
-	rng     *rand.Rand
-	once    sync.Once
-	options []func(*Config)
+	dir       string
+	ctx       context.Context
+	tenant    string
+	rng       *rand.Rand
+	once      sync.Once
+	options   []func(*Config)
+	clientIDs bool // the client names its decisions
 }
 
 // start opens an engine in dir and waits until it is ready.

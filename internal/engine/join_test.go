@@ -23,7 +23,7 @@ var (
 // first offer.
 func (n *node) decide(model, customer string, offers ...scoring.Offer) (id, first string) {
 	n.t.Helper()
-	a := n.answer(scoring.Request{ModelID: model, CustomerID: customer, Row: number("age", 38), Offers: offers})
+	a := n.answer(scoring.Request{ModelID: model, DecisionID: n.decisionID(), CustomerID: customer, Row: number("age", 38), Offers: offers})
 	return strings.Clone(a.DecisionID), offers[a.Ranked[0].Index].ID
 }
 

@@ -26,7 +26,11 @@ func (n *node) expects(model string) float64 {
 // A client that sends acceptances alone: the model expects the true rate within the first
 // reward window, also where a quarter of the acceptances come late, and after it.
 func TestSilenceCountsBeforeTheWindowEnds(t *testing.T) {
-	n := fresh(t, quick)
+	withBothIDs(t, testSilenceCountsBeforeTheWindowEnds)
+}
+
+func testSilenceCountsBeforeTheWindowEnds(t *testing.T, clientIDs bool) {
+	n := fresh(t, quick).naming(clientIDs)
 	m := n.model("m", decision.ContextualBandit)
 	other := n.model("other", decision.EpsilonGreedy, "family", `"`+m.Family+`"`, "learningConfig", `{"reward":{"silence":"negative"}}`)
 	x := n.experiment(definition("e", "active", m.ID, 50, other.ID, 50))
@@ -148,8 +152,10 @@ func (n *node) source(m *catalogue.Model, at decision.Time) *core.Source {
 
 // While the reward window is open, a training would see the acceptances and not the silence. After
 // it, a learner to which the newest outcomes count most would end with silence alone.
-func TestTrainingWithSilence(t *testing.T) {
-	n := fresh(t, quick)
+func TestTrainingWithSilence(t *testing.T) { withBothIDs(t, testTrainingWithSilence) }
+
+func testTrainingWithSilence(t *testing.T, clientIDs bool) {
+	n := fresh(t, quick).naming(clientIDs)
 	const decisions, rate = 2000, 0.3
 	m := n.model("m", decision.ContextualBandit)
 	accepted := 0

@@ -41,6 +41,8 @@ type Interaction struct {
 	PastContact     *int64 `parquet:"pastContact,optional,timestamp(millisecond)"`
 	// The kinds of outcomes that the decision had before, each once.
 	Earlier []Kind `parquet:"earlier,list"`
+	// When a joined decision with a client's id was made.
+	DecidedAt *int64 `parquet:"decidedAt,optional,timestamp(millisecond)"`
 }
 
 // Kind is an outcome's type with what it meant.
@@ -60,7 +62,7 @@ func interactionOf(o *decision.Outcome, buf []byte) (Interaction, []byte) {
 		InteractionID: o.ID.String(), Timestamp: o.At, CustomerID: own(o.CustomerID), OfferID: own(o.OfferID), CategoryID: own(o.CategoryID),
 		ChannelID: own(o.ChannelID), PlacementID: own(o.PlacementID), Direction: o.Direction.String(), ModelID: own(o.ModelID), Family: own(o.Family),
 		DecisionID: own(o.DecisionID), ImportID: own(o.ImportID), Outcome: own(o.Type), Classification: o.Class.String(),
-		Attributes: row(o.Attributes), Context: row(o.Context), OfferAttributes: row(o.OfferAttributes), Joined: o.Joined,
+		Attributes: row(o.Attributes), Context: row(o.Context), OfferAttributes: row(o.OfferAttributes), Joined: o.Joined, DecidedAt: known(int64(o.Decided)),
 		PastImpressions: int64(o.Before.Impressions), PastPositives: int64(o.Before.Positives), PastNegatives: int64(o.Before.Negatives), PastContact: known(o.Before.LastContactAt),
 	}
 	if o.HasValue {
@@ -88,6 +90,9 @@ func (i *Interaction) outcome(o *decision.Outcome) error {
 		ID: id, At: i.Timestamp, CustomerID: i.CustomerID, OfferID: i.OfferID, CategoryID: i.CategoryID, ChannelID: i.ChannelID, PlacementID: i.PlacementID,
 		Direction: direction, ModelID: i.ModelID, Family: i.Family, DecisionID: i.DecisionID, ImportID: i.ImportID, Type: i.Outcome, Class: class, Joined: i.Joined,
 		Before: decision.Summary{Impressions: uint32(i.PastImpressions), Positives: uint32(i.PastPositives), Negatives: uint32(i.PastNegatives)},
+	}
+	if i.DecidedAt != nil {
+		o.Decided = decision.Time(*i.DecidedAt)
 	}
 	if i.PastContact != nil {
 		o.Before.LastContactAt = *i.PastContact

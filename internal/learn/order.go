@@ -39,11 +39,14 @@ func InOrderOfDecisions(scan ScanOutcomes, window decision.Time) ScanOutcomes {
 	}
 }
 
-// decidedAt is when an outcome's decision was made. Its id has the second; later answers are
+// decidedAt is when an outcome's decision was made. The engine's id has the second; later answers are
 // spread over it.
 func decidedAt(o *decision.Outcome, window decision.Time) int64 {
 	if o.Type == decision.NoResponse {
 		return o.At - int64(window)
+	}
+	if o.Decided != 0 {
+		return int64(o.Decided)
 	}
 	if id, ok := decision.ParseDecisionID(o.DecisionID); ok && o.Joined {
 		if second := int64(id.Seconds) * 1000; o.At >= second+1000 {

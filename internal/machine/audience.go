@@ -84,7 +84,7 @@ func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outc
 	}
 	m.survey(t) // now, and not under the lock of Label, which rankings need
 	m.local.Pending.Label(t.Ordinal, t.ID, o.DecisionID, ctx.at, o.Class == decision.Positive, func(family string) bool {
-		if _, unique := o.DecidedAt(); !unique && o.Family != "" && o.Family != family {
+		if _, unique := decision.ParseDecisionID(o.DecisionID); !unique && o.Family != "" && o.Family != family {
 			return false // another family's decision with the same id
 		}
 		for _, mr := range m.audience(t, family) {

@@ -122,6 +122,9 @@ func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome) strin
 // complete fills in what the outcome does not say itself.
 func complete(o *decision.Outcome, m *pending.Match) {
 	o.Joined, o.Counted = true, m.Counted
+	if _, known := o.DecidedAt(); !known {
+		o.Decided = m.At
+	}
 	setMissing(&o.CustomerID, m.CustomerID)
 	setMissing(&o.OfferID, m.OfferID)
 	setMissing(&o.CategoryID, m.CategoryID)
@@ -140,8 +143,8 @@ func setMissing(field *string, value string) {
 }
 
 // askElsewhere asks the nodes that decided, each once for all outcomes. A decision whose
-// id the engine did not make may be any node's; its outcome is worth asking for when it
-// lacks something. So may one that was made in the cluster that the tenant came from.
+// id the engine did not make may be any node's. So may one that
+// was made in the cluster that the tenant came from.
 func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, all []search) {
 	var asking sync.WaitGroup
 	var mu sync.Mutex
@@ -156,7 +159,7 @@ func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, all []s
 		for i := range all {
 			o := all[i].outcome
 			id, own := decision.ParseDecisionID(o.DecisionID)
-			if own && (id.Node == number || !numbers[id.Node] && t.Origin.Number != 0) || !own && (o.CustomerID == "" || len(o.Attributes) == 0) {
+			if own && (id.Node == number || !numbers[id.Node] && t.Origin.Number != 0) || !own && s.needsDecision(t.ID, o) {
 				asked = append(asked, &all[i])
 			}
 		}
@@ -173,6 +176,16 @@ func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, all []s
 		})
 	}
 	asking.Wait()
+}
+
+// needsDecision reports whether an outcome with a client's id is worth a request to every node. An
+// experiment needs the decision's time, and a model that learns from silence whether that counted.
+func (s *Outcomes) needsDecision(tenantID string, o *decision.Outcome) bool {
+	if o.CustomerID == "" || len(o.Attributes) == 0 {
+		return true
+	}
+	d := &s.Machine.Directory
+	return o.ImportID == "" && (o.Family == "" || d.Running(tenantID, o.Family) != nil || d.SilentFamilies().Has(tenantID, o.Family))
 }
 
 // askDecisions asks one node for the decisions of outcomes. One that does not answer

@@ -142,6 +142,7 @@ func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, share *adm
 func (s *Outcomes) proposeOutcomes(ctx context.Context, w *core.Write, outcomes []machine.OutcomeInput, checked []machine.OutcomeResult, valid int) ([]machine.OutcomeResult, core.Receipt, error) {
 	h := w.Header(command.KindRecord)
 	h.IdempotencyKey = "" // the outcomes have their own
+	h.Level = s.fitLevel(outcomes)
 	b := command.AppendHeader(make([]byte, 0, (valid+1)*outcomeSizeHint), h)
 	b = wire.AppendUvarint(b, uint64(valid))
 	for i := range outcomes {
@@ -159,6 +160,22 @@ func (s *Outcomes) proposeOutcomes(ctx context.Context, w *core.Write, outcomes 
 		err = fmt.Errorf("engine: %d outcomes have %d results", valid, len(results))
 	}
 	return results, receipt, err
+}
+
+// fitLevel returns the level that the outcomes need. Until the log has it, it removes what an
+// older node cannot read.
+func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) uint8 {
+	asked := false
+	for i := range outcomes {
+		if outcomes[i].Decided == 0 {
+			continue
+		}
+		if !asked && s.hasLevel(command.LevelDecided) {
+			return command.LevelDecided
+		}
+		asked, outcomes[i].Decided = true, 0
+	}
+	return 0
 }
 
 // checkOutcome names everything wrong with one outcome. Whether its type exists

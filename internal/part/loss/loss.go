@@ -54,10 +54,12 @@ func Has(all []Loss, o *decision.Outcome, window decision.Time) bool {
 			return l.Node == id.Node && second+1000+window > l.Through && second <= l.Started
 		})
 	}
-	// An id that the client chose has neither node nor time. So the decisions of all nodes are
-	// left out, and an answer is taken to have come at once.
+	// An id that the client chose names no node. So the decisions of all nodes are
+	// left out. Without its decision's time, an answer is taken to have come at once.
 	at := decision.Time(o.At)
-	if o.Type == decision.NoResponse {
+	if o.Decided != 0 {
+		at = o.Decided
+	} else if o.Type == decision.NoResponse {
 		at -= window
 	}
 	const lag = 2000 // Through moves on every second

@@ -31,6 +31,12 @@ func TestWhatALossHas(t *testing.T) {
 			t.Errorf("got %v for %+v", got, c)
 		}
 	}
+	for decided, want := range map[decision.Time]bool{39_000: false, 90_000: true} {
+		late := decision.Outcome{DecisionID: "own", Type: "accept", Decided: decided, At: int64(decided) + 50_000}
+		if got := Has(to.Of("t"), &late, window); got != want {
+			t.Errorf("got %v for a late answer to a decision at %d", got, decided)
+		}
+	}
 	if got := to.Of("other"); len(got) > 0 {
 		t.Errorf("another tenant has %v, want no loss", got)
 	}

@@ -51,6 +51,7 @@ type Stats struct {
 	Answers          int64   `metric:"idempotency_answers" help:"Answers stored for idempotency keys. The same on every node."`
 	AnswerBytes      int64   `metric:"idempotency_answer_bytes" help:"Memory of the answers stored for idempotency keys, in bytes. The same on every node."`
 	EvictedAnswers   uint64  `metric:"idempotency_answers_evicted_total" help:"Answers given up before their 24 hours."`
+	Erasures         int     `metric:"history_erasures" help:"Erased customers, undone imports and deleted tenants that may still be in the files of this node's history."`
 	HistoryBytes     uint64  `metric:"history_disk_bytes" help:"Size of the history on disk, in bytes."`
 	AuditEntries     uint64  `metric:"audit_entries" help:"Entries stored of all audit logs. The same on every node."`
 	AuditDropped     uint64  `metric:"audit_entries_dropped_total" help:"Entries dropped by the bounds on audit logs, of the tenants there are. The same on every node."`
@@ -112,7 +113,7 @@ func (e *Engine) Stats() Stats {
 		ApplyLag: node.CommitIndex - min(node.CommitIndex, node.AppliedIndex), Serving: e.Serving() == nil, Leader: e.Node.IsLeader(),
 		MemoryFull: e.Memory.Full.Load(), DropWaits: e.dropWaits.Load(), MaxMemory: e.Memory.Limit, Faults: e.local.faults.n.Load(),
 		Interactions: h.Rows, DroppedRows: h.DroppedRows, Customers: h.Customers, CustomersOnDisk: h.OnDisk, CustomerReads: h.DiskReads, Summaries: h.Summaries,
-		EvictedSummaries: h.EvictedSummaries, HistoryBytes: h.DiskBytes, Lake: e.Lakes.Stats(),
+		EvictedSummaries: h.EvictedSummaries, HistoryBytes: h.DiskBytes, Erasures: h.Erasures, Lake: e.Lakes.Stats(),
 	}
 	for _, mr := range m.Directory.Models().All() {
 		s.Models++

@@ -96,7 +96,9 @@ func (b *Batch) Erase(tenant uint32, customer string) (known bool) {
 	j := job{kind: jobCustomer, space: t.space, to: decision.InteractionID{Index: b.index, Seq: b.seq}, hash: summaries.Hash(customer)}
 	t.erased.add(&j) // at once: the same entry may undo an import
 	b.jobs = append(b.jobs, j)
-	return t.summaries.Forget(customer)
+	known = t.summaries.Forget(customer)
+	b.image.disk.CompleteRemovals() // the purge must find them
+	return known
 }
 
 // Uncount takes a customer's interactions out of the tenant's count. Erase must follow. Like

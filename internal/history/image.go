@@ -22,6 +22,10 @@ type image struct {
 	index index
 	disk  *summaries.Disk // has the customers who are not in memory
 
+	// listing is held shared with a snapshot of the database. None may be open when rows are
+	// erased: a compaction would retain them for it.
+	listing sync.RWMutex
+
 	tenants atomic.Pointer[map[uint32]*tenant] // copied when a tenant comes or goes
 	applied atomic.Uint64                      // index of the last committed entry
 	gone    totals                             // of tenants that were dropped

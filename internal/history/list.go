@@ -76,6 +76,8 @@ func (s *Store) List(tenant uint32, filter Filter, before decision.InteractionID
 			return Page{}, err
 		}
 	}
+	im.listing.RLock()
+	defer im.listing.RUnlock()
 	snap := im.db.NewSnapshot()
 	defer snap.Close()
 	l := lister{db: snap, tenant: t, filter: filter, limit: limit, start: after(*t.floor.Load()), end: end, hidden: hidden}

@@ -17,6 +17,7 @@ type Stats struct {
 	Untracked        int64 // outcomes whose customer id is too long for a summary
 
 	PendingSweeps int    // dropped and still on disk
+	Erasures      int    // of customers, imports and tenants whose data may still be in the files
 	DiskBytes     uint64 // of the live database
 }
 
@@ -27,7 +28,7 @@ func (s *Store) Stats() (Stats, error) {
 		return Stats{}, err
 	}
 	defer im.done()
-	st := Stats{PendingSweeps: im.sweep.pending(), DiskReads: im.disk.Reads(), DiskBytes: im.db.Metrics().DiskSpaceUsage() + im.disk.Bytes()}
+	st := Stats{PendingSweeps: im.sweep.pending(), Erasures: im.sweep.erasures(), DiskReads: im.disk.Reads(), DiskBytes: im.db.Metrics().DiskSpaceUsage() + im.disk.Bytes()}
 	im.addCounts(&st)
 	return st, nil
 }

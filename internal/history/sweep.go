@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -48,21 +49,30 @@ type sweeper struct {
 	holds   int
 	halted  bool
 	running sync.WaitGroup
+
+	unpurged  map[uint32]int // by space: erasures that are swept and wait for a purge; guarded by mu
+	endPurges context.CancelFunc
 }
 
 func newSweeper(s *Store, im *image) *sweeper {
-	w := &sweeper{store: s, image: im}
+	w := &sweeper{store: s, image: im, unpurged: map[uint32]int{}, endPurges: func() {}}
 	w.changed.L = &w.mu
 	return w
 }
 
-func (w *sweeper) start() { w.running.Go(w.run) }
+func (w *sweeper) start() {
+	ctx, cancel := context.WithCancel(context.Background())
+	w.endPurges = cancel
+	w.running.Go(w.run)
+	w.running.Go(func() { w.runPurges(ctx) })
+}
 
 func (w *sweeper) halt() {
 	w.mu.Lock()
 	w.halted = true
 	w.changed.Broadcast()
 	w.mu.Unlock()
+	w.endPurges()
 	w.running.Wait()
 }
 
@@ -86,7 +96,7 @@ func (w *sweeper) hold() []job {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.holds++
-	return append(append([]job(nil), w.jobs...), w.later...)
+	return append(append(w.purgeJobs(), w.jobs...), w.later...)
 }
 
 func (w *sweeper) unhold() {
@@ -120,6 +130,9 @@ func (w *sweeper) next() (job, bool) {
 func (w *sweeper) finished() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if j := &w.jobs[0]; j.erases() {
+		w.unpurged[j.space]++
+	}
 	if w.jobs = w.jobs[1:]; len(w.jobs) == 0 {
 		w.jobs = nil
 		w.changed.Broadcast()
@@ -169,6 +182,10 @@ func (w *sweeper) do(j *job) error {
 	}
 	if err != nil {
 		return err
+	}
+	if j.erases() {
+		w.image.listing.Lock()
+		defer w.image.listing.Unlock()
 	}
 	if err := b.Commit(pebble.NoSync); err != nil {
 		return err

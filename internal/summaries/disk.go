@@ -1,6 +1,7 @@
 package summaries
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -168,6 +169,23 @@ func (d *Disk) remove(k diskKey) {
 		return
 	}
 	d.check(d.db.Load().Delete(k[:], pebble.NoSync))
+}
+
+// CompleteRemovals makes the deletions that wait for a copy, when that is made. The writer calls it.
+func (d *Disk) CompleteRemovals() {
+	if len(d.removed) > 0 {
+		d.wait()
+	}
+}
+
+// Compact removes the deleted records of a space from the files. It may be called on any
+// goroutine, and must have returned before Close.
+func (d *Disk) Compact(ctx context.Context, space uint32) error {
+	if !d.Used() {
+		return nil
+	}
+	start, end := keyOf(space, 0, 0), keyOf(space, Shards, 0)
+	return d.db.Load().Compact(ctx, start[:], end[:], true)
 }
 
 // removeRange deletes the records from a key on up to another.

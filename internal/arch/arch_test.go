@@ -48,7 +48,8 @@ var may = map[string][]string{
 	"internal/audit":       {"internal/decision", "internal/jsontext", "internal/stored", "internal/wire"},
 	"internal/event":       {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/wire"},
 	"internal/idempotency": {"internal/decision", "internal/stored", "internal/wire"},
-	"internal/decisionlog": {"internal/parquetcheck", "internal/durable", "internal/decision", "internal/jsontext"},
+	"internal/erasure":     {"internal/decision", "internal/wire"},
+	"internal/decisionlog": {"internal/erasure", "internal/parquetcheck", "internal/durable", "internal/decision", "internal/jsontext"},
 	"internal/historyfile": {},
 	// The files of the lake.
 	"internal/lakefile": {"internal/parquetcheck", "internal/decision", "internal/decisionlog", "internal/jsontext", "internal/objectstore"},
@@ -85,12 +86,12 @@ var may = map[string][]string{
 	"internal/part":  {"internal/command", "internal/decision", "internal/event"},
 	"internal/part/": {"internal/command", "internal/decision", "internal/event", "internal/part", "internal/stored", "internal/wire"},
 	// What the log drives besides the history and the models: a list of parts.
-	"internal/state": {"actors", "snapshot", "internal/catalogue", "internal/decision", "internal/event", "internal/evidence", "internal/history", "internal/idempotency", "internal/labels", "internal/modelconfig", "internal/monitor", "internal/offers", "internal/optimization", "internal/part", "internal/part/", "internal/wire"},
+	"internal/state": {"actors", "snapshot", "internal/erasure", "internal/catalogue", "internal/decision", "internal/event", "internal/evidence", "internal/history", "internal/idempotency", "internal/labels", "internal/modelconfig", "internal/monitor", "internal/offers", "internal/optimization", "internal/part", "internal/part/", "internal/wire"},
 	// The replicated state machine knows no use case and calls nobody outside.
 	"internal/machine": {
 		"actors", "cluster", "snapshot", "internal/admission", "internal/audit", "internal/catalogue", "internal/command", "internal/decision", "internal/decisionlog",
 		"internal/event", "internal/evidence", "internal/evolve", "internal/experiment", "internal/history", "internal/idempotency", "internal/labels", "internal/learn", "internal/learn/types",
-		"internal/modelconfig", "internal/monitor", "internal/offers", "internal/optimization", "internal/part", "internal/part/", "internal/pending", "internal/scoring", "internal/state", "internal/stored", "internal/wire",
+		"internal/erasure", "internal/modelconfig", "internal/monitor", "internal/offers", "internal/optimization", "internal/part", "internal/part/", "internal/pending", "internal/scoring", "internal/state", "internal/stored", "internal/wire",
 	},
 	// The use cases. Each knows the core and the use cases that it builds on, never the engine,
 	// which puts them together.

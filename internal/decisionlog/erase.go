@@ -17,14 +17,16 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/durable"
+	"github.com/praetor-engine/praetor/internal/erasure"
 	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
 // These end the names of files that say what is to be erased from the files of their
 // directory. Such a file outlives a restart and is removed when that is done.
 const (
-	endErase = ".erase" // the content is a customer's id
-	endUndo  = ".undo"  // an interaction's id, a line break, and the id of an import
+	endErase  = ".erase"  // the content is a customer's id
+	endUndo   = ".undo"   // an interaction's id, a line break, and the id of an import
+	endMissed = ".missed" // a list, in the form of package erasure
 )
 
 // EraseCustomer removes a customer's records from the tenant's files, later. What is
@@ -37,7 +39,8 @@ func (l *Log) UndoImport(tenant, importID string, before decision.InteractionID)
 	l.erase(tenant, before.String()+"\n"+importID, endUndo)
 }
 
-func (l *Log) erase(tenant, content, ending string) {
+// erase reports whether the request is on disk.
+func (l *Log) erase(tenant, content, ending string) bool {
 	f := l.files
 	name := sha256.Sum256([]byte(content))
 	path := filepath.Join(f.options.Dir, tenant, hex.EncodeToString(name[:])+ending)
@@ -49,37 +52,48 @@ func (l *Log) erase(tenant, content, ending string) {
 	}
 	if err != nil {
 		f.warn(err)
-		return
+		return false
 	}
 	f.erasing = append(f.erasing, path)
+	return true
 }
 
-// erasure is what is to be erased: a customer's records or an import's outcomes.
-type erasure struct {
+// removal is what is to be erased: a customer's records, an import's outcomes, or what a list
+// has of a tenant.
+type removal struct {
 	customer         string
 	importID, before string
 	member           []byte // as AppendDecision and AppendOutcome write it
+	list             *erasure.List
+	tenant           string
 }
 
-// readErasure reads a file that EraseCustomer or UndoImport made.
-func readErasure(path string) (*erasure, error) {
+// readRemoval reads a file that erase made.
+func readRemoval(path string) (*removal, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
+	if filepath.Ext(path) == endMissed {
+		list, err := erasure.Read(string(content))
+		return &removal{list: list, tenant: filepath.Base(filepath.Dir(path))}, err
+	}
 	if filepath.Ext(path) == endErase {
-		e := &erasure{customer: string(content)}
+		e := &removal{customer: string(content)}
 		e.member = jsontext.AppendString([]byte(`"customerId":`), e.customer)
 		return e, nil
 	}
-	e := &erasure{}
+	e := &removal{}
 	e.before, e.importID, _ = strings.Cut(string(content), "\n")
 	e.member = jsontext.AppendString([]byte(`"importId":`), e.importID)
 	return e, nil
 }
 
 // has reports whether a record is to be erased. The text of ids has their order.
-func (e *erasure) has(r *Record) bool {
+func (e *removal) has(r *Record) bool {
+	if e.list != nil {
+		return listed(e.list, e.tenant, r)
+	}
 	if e.importID == "" {
 		return r.CustomerID == e.customer
 	}
@@ -87,11 +101,11 @@ func (e *erasure) has(r *Record) bool {
 }
 
 // hasLine is has of a record's line. A customer's id goes wherever a record has it.
-func (e *erasure) hasLine(line []byte) bool {
+func (e *removal) hasLine(line []byte) bool {
 	if !bytes.Contains(line, e.member) {
 		return false
 	}
-	if e.importID == "" {
+	if e.customer != "" {
 		return true
 	}
 	r, err := Parse(line)
@@ -100,11 +114,7 @@ func (e *erasure) hasLine(line []byte) bool {
 
 // eraseAll completes the growing files of the tenants with records to be erased, and
 // has these removed from the complete ones in the background.
-func (f *files) eraseAll() {
-	f.mu.Lock()
-	all := f.erasing
-	f.erasing = nil
-	f.mu.Unlock()
+func (f *files) eraseAll(all []string) {
 	if len(all) == 0 {
 		return
 	}
@@ -129,7 +139,7 @@ func (f *files) eraseAll() {
 }
 
 func (f *files) eraseOne(path string) error {
-	e, err := readErasure(path)
+	e, err := readRemoval(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // asked for twice and done, or deleted with its tenant
 	}
@@ -175,7 +185,7 @@ func (f *files) resize(path string, size int64) {
 
 // rewriteWithout replaces a complete file by one without the records that are to be
 // erased, if it has any, and returns its size.
-func rewriteWithout(path string, e *erasure) (size int64, err error) {
+func rewriteWithout(path string, e *removal) (size int64, err error) {
 	in, err := os.Open(path)
 	if err != nil {
 		return 0, err
@@ -207,7 +217,7 @@ func rewriteWithout(path string, e *erasure) (size int64, err error) {
 }
 
 // copyLines copies all lines that stay.
-func copyLines(out io.Writer, in *os.File, _ int64, e *erasure) (removed int, err error) {
+func copyLines(out io.Writer, in *os.File, _ int64, e *removal) (removed int, err error) {
 	lines := bufio.NewReaderSize(in, 256<<10)
 	for {
 		line, err := lines.ReadBytes('\n')
@@ -226,7 +236,7 @@ func copyLines(out io.Writer, in *os.File, _ int64, e *erasure) (removed int, er
 }
 
 // copyRows copies all rows of a Parquet file that stay.
-func copyRows(out io.Writer, in *os.File, size int64, e *erasure) (removed int, err error) {
+func copyRows(out io.Writer, in *os.File, size int64, e *removal) (removed int, err error) {
 	w := newParquetWriter(out)
 	_, err = readParquet(in, size, func(r *Record) error {
 		if e.has(r) {

@@ -157,27 +157,33 @@ func (f *files) warn(err error) {
 	f.options.Log.Warn().Err(err).Uint64("lost", f.figures.Lost).Msg("decisions cannot be logged")
 }
 
-// dropped returns the deletions that were noted since the last call.
-func (f *files) dropped() []dropping {
+// requests are deleted tenants, and files that say what is to be erased.
+type requests struct {
+	dropping []dropping
+	erasing  []string
+}
+
+// dropped returns the requests that were noted since the last call.
+func (f *files) dropped() requests {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	all := f.dropping
-	f.dropping = nil
+	all := requests{f.dropping, f.erasing}
+	f.dropping, f.erasing = nil, nil
 	return all
 }
 
 // turn completes the files that are large or old enough, and deletes tenants. Of these
 // everything is written that was logged before their deletion.
-func (f *files) turn(now time.Time, deleted []dropping) {
+func (f *files) turn(now time.Time, deleted requests) {
 	for key, g := range f.growing {
 		if g.file != nil && (g.bytes >= f.options.FileBytes || now.Sub(g.since) >= f.options.FileAge) {
 			f.finish(key, g)
 		}
 	}
-	for _, d := range deleted {
+	for _, d := range deleted.dropping {
 		f.dropNow(d)
 	}
-	f.eraseAll()
+	f.eraseAll(deleted.erasing)
 }
 
 // finish hands a stream's file over to be completed.
@@ -261,13 +267,16 @@ func (f *files) drop(tenant string, before decision.Time) {
 }
 
 func (f *files) dropNow(d dropping) {
+	dir := filepath.Join(f.options.Dir, d.tenant)
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		return
+	}
 	for _, format := range []Format{NDJSON, Parquet} {
 		if g := f.growing[stream{d.tenant, format}]; g != nil {
 			f.finish(stream{d.tenant, format}, g)
 		}
 	}
 	f.finishing.Wait()
-	dir := filepath.Join(f.options.Dir, d.tenant)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.complete = slices.DeleteFunc(f.complete, func(c completeFile) bool {
@@ -281,12 +290,6 @@ func (f *files) dropNow(d dropping) {
 		f.bytes -= c.bytes
 		return true
 	})
-	for _, ending := range []string{endErase, endUndo} {
-		erasures, _ := filepath.Glob(filepath.Join(dir, "*"+ending))
-		for _, path := range erasures {
-			_ = os.Remove(path)
-		}
-	}
 	_ = os.Remove(dir) // goes when it is empty
 }
 
@@ -362,7 +365,7 @@ func (f *files) list() (open []string, err error) {
 			return os.Remove(path)
 		case ending == endOpen:
 			open = append(open, path)
-		case ending == endErase, ending == endUndo:
+		case ending == endErase, ending == endUndo, ending == endMissed:
 			f.erasing = append(f.erasing, path)
 		case Format(strings.TrimPrefix(ending, ".")).Valid():
 			info, err := d.Info()

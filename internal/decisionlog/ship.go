@@ -49,7 +49,7 @@ func formatOf(path string) Format { return Format(strings.TrimPrefix(filepath.Ex
 
 // erasingIn reports whether something is still to be erased from a file.
 func (l *Log) erasingIn(path string) bool {
-	for _, kind := range []string{endErase, endUndo} {
+	for _, kind := range []string{endErase, endUndo, endMissed} {
 		if found, err := filepath.Glob(filepath.Join(l.options.Dir, filepath.Dir(path), "*"+kind)); err != nil || len(found) > 0 {
 			return true
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/notifications"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
 	"github.com/praetor-engine/praetor/internal/engine/registry"
+	"github.com/praetor-engine/praetor/internal/learn"
 )
 
 // An erased customer is in no list, no training and no summary, also after a restart
@@ -94,5 +95,32 @@ func TestATrainingRemovesAnErasedCategory(t *testing.T) {
 	n.train(m.ID)
 	if exported() {
 		t.Error("the export of a new model has the category")
+	}
+}
+
+// A lake that begins after an erasure has nothing to remove: it never gets the customer.
+func TestErasureBeforeTheLakeBegins(t *testing.T) {
+	n, dir := fresh(t), t.TempDir()
+	n.record(mixed(70)...)
+	must(n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"))
+	n.options = append(n.options, into(dir))
+	n.restart(t).wantLake(dir)
+	if ids, _ := inLake(t, dir, n.tenant); len(ids) != 60 {
+		t.Errorf("the lake has %d interactions, want 60", len(ids))
+	}
+}
+
+func TestSilenceEndsWithItsTenant(t *testing.T) {
+	n := fresh(t)
+	n.decideAs("silent", n.model("m", decision.ContextualBandit).ID, "C1")
+	operator := core.Write{Principal: core.Principal{Role: decision.RoleOperator}}
+	must(n.Access.DeleteTenant(n.ctx, operator, n.tenant))
+	if _, _, err := n.Access.CreateTenant(n.ctx, operator, n.tenant, "another"); err != nil {
+		t.Fatal(err)
+	}
+	n.model("m", decision.ContextualBandit)
+	n.Outcomes.RecordSilence(n.ctx, now()+2*learn.DefaultRewardWindow)
+	if got := n.history(); len(got) > 0 {
+		t.Errorf("the new tenant has the interactions %v", got)
 	}
 }

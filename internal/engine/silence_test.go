@@ -220,7 +220,7 @@ func TestSilenceNextToATenantThatCannotWrite(t *testing.T) {
 	}
 	for range 3 {
 		due, _ := n.local.pending.Due(now()+2*learn.DefaultRewardWindow, func(string, string) bool { return true })
-		due.Silent = append(due.Silent, pending.Match{ID: "d", TenantID: "moving", CustomerID: "C2"})
+		due.Silent = append(due.Silent, pending.Match{ID: "d", TenantID: "moving", Tenant: n.Machine.Directory.Tenants()["moving"].Ordinal, CustomerID: "C2"})
 		if err := n.Outcomes.ProposeSilence(n.ctx, &due); err == nil || n.count() != 1 {
 			t.Fatalf("got %v and %d interactions, want an error and 1", err, n.count())
 		}

@@ -1,11 +1,6 @@
 package machine
 
 import (
-	"fmt"
-	"hash/fnv"
-	"maps"
-	"slices"
-
 	"github.com/praetor-engine/praetor/internal/command"
 )
 
@@ -33,22 +28,4 @@ func applyReport(m *Machine, _ *entryContext, _ string, c command.Report) (Nothi
 		m.local.Checker.Report(c.Index, c.Node, c.Digest)
 	}
 	return Nothing{}, nil
-}
-
-// Sum is one fingerprint of the whole digest.
-func (d Digest) Sum() string {
-	h := fnv.New64a()
-	for _, id := range slices.Sorted(maps.Keys(d.Models)) {
-		fmt.Fprintf(h, "model %s %s\n", id, d.Models[id])
-	}
-	for _, tenant := range slices.Sorted(maps.Keys(d.Interactions)) {
-		fmt.Fprintf(h, "interactions %s %d\n", tenant, d.Interactions[tenant])
-	}
-	for _, tenant := range slices.Sorted(maps.Keys(d.Summaries)) {
-		fmt.Fprintf(h, "summaries %s %s\n", tenant, d.Summaries[tenant])
-	}
-	for _, part := range slices.Sorted(maps.Keys(d.Parts)) {
-		fmt.Fprintf(h, "part %s %s\n", part, d.Parts[part])
-	}
-	return fmt.Sprintf("%016x", h.Sum64())
 }

@@ -15,21 +15,8 @@ import (
 	"github.com/praetor-engine/praetor/internal/state"
 )
 
-// Digest is a fingerprint of everything replicated as of one log index, to compare
-// replicas with each other and a restored node with a replay of its log. Fingerprints
-// are FNV-1a 64.
-type Digest struct {
-	Index        uint64            `json:"index"`
-	Models       map[string]string `json:"models"`       // id → of the state, or fault@index
-	Interactions map[string]int64  `json:"interactions"` // tenant → recorded and still there
-	Summaries    map[string]string `json:"summaries"`    // tenant → of the summaries of its customers
-	Parts        map[string]string `json:"parts"`        // name → of a part of the rest
-	Registry     string            `json:"registry"`     // of all parts but monitoring
-	Monitoring   string            `json:"monitoring"`   // of what is known of the models' service
-	// Outdated are the models that missed changes, as this node could not load their states.
-	// Other nodes may have them.
-	Outdated []string `json:"-"`
-}
+// Digest is a fingerprint of everything replicated as of one log index.
+type Digest = state.Digest
 
 // PendingDigest is a digest whose models are still answering.
 type PendingDigest struct {

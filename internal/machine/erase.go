@@ -3,6 +3,7 @@ package machine
 import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/erasure"
 )
 
 var erasureCommands = []declared{
@@ -24,6 +25,7 @@ func applyEraseCustomer(m *Machine, ctx *entryContext, tenant string, c command.
 		ctx.batch.Uncount(t.Ordinal, c.CustomerID)
 	}
 	ctx.batch.Erase(t.Ordinal, c.CustomerID)
+	m.noteErasure(ctx, erasure.Customer, tenant, c.CustomerID)
 	if m.local.Pending != nil {
 		m.local.Pending.Erase(tenant, c.CustomerID)
 	}
@@ -31,4 +33,22 @@ func applyEraseCustomer(m *Machine, ctx *entryContext, tenant string, c command.
 		m.local.Decisions.EraseCustomer(tenant, c.CustomerID)
 	}
 	return Nothing{}, nil
+}
+
+// noteErasure lists an erasure for the nodes that miss this entry.
+func (m *Machine) noteErasure(ctx *entryContext, kind erasure.Kind, tenant, id string) {
+	if m.Catalogue.Settings().Level >= erasure.Level {
+		m.Erasures.Add(erasure.Erasure{Subject: erasure.Of(kind, tenant, id), Index: ctx.index, At: ctx.at})
+	}
+}
+
+// eraseMissed carries out the erasures after a log entry in what only this node has.
+func (m *Machine) eraseMissed(applied uint64) {
+	missed := m.Erasures.After(applied)
+	if len(missed) > 0 && m.local.Pending != nil {
+		m.local.Pending.EraseFunc(m.Erasures.HasDecision)
+	}
+	if len(missed) > 0 && m.local.Decisions != nil {
+		m.local.Decisions.CatchUp(missed)
+	}
 }

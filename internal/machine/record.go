@@ -57,7 +57,7 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 	if !ok {
 		return OutcomeResult{Err: errUnknownOutcome(o.Type)}
 	}
-	if o.CustomerID == "" && !o.Joined {
+	if o.CustomerID == "" && !o.Joined || m.Erasures.HasJoined(t.ID, o, func() decision.Time { return m.silenceWindow(t, o) }) {
 		return OutcomeResult{Err: pending.ErrNoDecision(o)}
 	}
 	o.Class = class

@@ -124,7 +124,7 @@ func (c *machineCapture) Release() { c.history.Release() }
 // last.
 func (m *Machine) Restore(src *snapshot.Source) error {
 	m.stopActors()
-	next := state.New(m.Book)
+	next, applied := state.New(m.Book), m.History.Applied()
 	if src == nil {
 		m.Book.Replace(nil)
 		m.replaceState(next)
@@ -138,6 +138,7 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 		return err
 	}
 	m.replaceState(next)
+	m.eraseMissed(applied)
 	models, err := state.ReadSection(src, state.SectionModels)
 	if err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/audit"
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/erasure"
 )
 
 var tenantCommands = []declared{
@@ -62,6 +63,7 @@ func applyDeleteTenant(m *Machine, ctx *entryContext, _ string, c command.Delete
 	}
 	delete(m.tenants, t.ID)
 	m.Shares.Drop(t.ID)
+	m.noteErasure(ctx, erasure.Tenant, t.ID, "")
 	if m.local.Decisions != nil {
 		m.local.Decisions.DropTenant(t.ID, ctx.at)
 	}

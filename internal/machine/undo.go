@@ -7,6 +7,7 @@ import (
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/erasure"
 	"github.com/praetor-engine/praetor/internal/idempotency"
 )
 
@@ -56,6 +57,7 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 	if done.Complete = !more; !done.Complete {
 		return done, nil
 	}
+	m.noteErasure(ctx, erasure.Import, tenant, c.ImportID)
 	if m.local.Decisions != nil {
 		m.local.Decisions.UndoImport(tenant, c.ImportID, decision.InteractionID{Index: ctx.index})
 	}

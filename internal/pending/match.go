@@ -81,25 +81,30 @@ func (s *Store) mark(tenant uint32, tenantID, id string, f func(v view, flags *b
 // Erase forgets the decisions of a customer: nothing of the customer stays in memory, and
 // no silence is reported. It looks at every decision, some tenths of a second in all.
 func (s *Store) Erase(tenantID, customerID string) {
+	s.EraseFunc(func(t, c string, _ decision.Time) bool { return t == tenantID && c == customerID })
+}
+
+// EraseFunc is Erase for the decisions that erased names by their customer and time.
+func (s *Store) EraseFunc(erased func(tenantID, customerID string, at decision.Time) bool) {
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.mu.Lock()
 		for _, q := range sh.queues {
 			for _, c := range q.chunks {
-				sh.erase(c, tenantID, customerID)
+				sh.erase(c, erased)
 			}
 		}
 		sh.mu.Unlock()
 	}
 }
 
-func (sh *shard) erase(c *chunk, tenantID, customerID string) {
+func (sh *shard) erase(c *chunk, erased func(tenantID, customerID string, at decision.Time) bool) {
 	for at := 0; at < len(c.data); {
 		part, from, to := c.head(at)
 		if !part {
 			v := viewOf(c, at)
 			personal := from + v.body.Offset()
-			if v.tenantID == tenantID && v.body.String() == customerID {
+			if erased(v.tenantID, v.body.String(), v.at) {
 				sh.drop(&v, c, at)
 				clear(c.data[personal:to])
 			}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/erasure"
 	"github.com/praetor-engine/praetor/internal/event"
 	"github.com/praetor-engine/praetor/internal/idempotency"
 	"github.com/praetor-engine/praetor/internal/labels"
@@ -30,7 +31,8 @@ type State struct {
 	Monitoring    *monitor.Book
 	Events        *event.Store
 	Optimizations *optimization.Registry // like the catalogue
-	Own           []part.Part            // those of NewParts
+	Erasures      *erasure.List
+	Own           []part.Part // those of NewParts
 }
 
 // NewParts makes the parts that live in folders of their own, empty. A new one comes last.
@@ -47,7 +49,7 @@ func NewParts() []part.Part {
 func New(book *monitor.Book) State {
 	return State{
 		Catalogue: catalogue.New(), Answers: idempotency.New(), Labels: labels.New(), Offers: offers.New(), Trials: offers.New(), Monitoring: book,
-		Events: event.NewStore(), Optimizations: optimization.NewRegistry(), Own: NewParts(),
+		Events: event.NewStore(), Optimizations: optimization.NewRegistry(), Erasures: &erasure.List{}, Own: NewParts(),
 	}
 }
 
@@ -185,6 +187,11 @@ func (s *State) sections() []section {
 		restore: func(form string) (err error) { s.Optimizations, err = optimization.ReadRegistry(form); return err },
 		drop:    func(t *catalogue.Tenant) { s.Optimizations.DropTenant(t.ID) },
 		adopt:   func(from *State, _, is *catalogue.Tenant) { s.Optimizations.Adopt(from.Optimizations, is.ID) },
+	}, section{ // it outlives tenants, and is about this cluster's nodes: no drop, no adopt
+		name:    "erasures",
+		later:   true,
+		capture: func() encoder { return appends(s.Erasures.Capture()) },
+		restore: func(form string) (err error) { s.Erasures, err = erasure.Read(form); return err },
 	})
 }
 
@@ -255,6 +262,7 @@ func (s *State) Adopt(from *State, id string, m catalogue.Move) catalogue.Tenant
 
 // Only drops all tenants but one.
 func (s *State) Only(id string) {
+	s.Erasures = &erasure.List{}
 	for _, t := range s.Catalogue.AllTenants() {
 		if t.ID != id {
 			_, _, _ = s.Catalogue.DeleteTenant(t.ID) // it is there

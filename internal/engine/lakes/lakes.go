@@ -172,6 +172,9 @@ func (l *Lakes) ShipDecisions(ctx context.Context) {
 	if l.store == nil || l.state().ID == "" || l.Ready() != nil {
 		return
 	}
+	if l.Barrier(ctx) != nil {
+		return // a node that was cut off may not know all erasures yet
+	}
 	checked := false
 	err := l.decisions.Ship(ctx, func(tenant, name string, read func(func(*decisionlog.Record) error) error) error {
 		if !checked {

@@ -79,7 +79,11 @@ func (s *Outcomes) ProposeSilence(ctx context.Context, due *pending.Due) error {
 // tenant. It returns an error for each: nil unless it is worth trying again.
 func (s *Outcomes) proposeNoResponses(ctx context.Context, silent []pending.Match, outcomeOf func(*pending.Match) decision.Outcome) []error {
 	tenants := map[string][]int{}
+	present := s.Machine.Directory.Tenants()
 	for i := range silent {
+		if present[silent[i].TenantID].Ordinal != silent[i].Tenant {
+			continue // the tenant was deleted, and another may have its id
+		}
 		tenants[silent[i].TenantID] = append(tenants[silent[i].TenantID], i)
 	}
 	errs := make([]error, len(silent))

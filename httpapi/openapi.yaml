@@ -2020,8 +2020,8 @@ paths:
       x-role: admin
       summary: Erase a customer
       description: |
-        Removes the customer from the history, the summaries and the decision log, and so from every later export and snapshot, on every node. Nothing is shown
-        from the answer on; the disks follow within minutes. The audit log has an entry with a keyed hash in place of the id. What models learned from many
+        Removes the customer from the history, the summaries and the decision log, and so from every later export, on every node. Nothing is shown
+        from the answer on; their files follow in the background. The replicated log has the customer for longer: see "Erasing a customer" in docs/operations.md. The audit log has an entry with a keyed hash in place of the id. What models learned from many
         customers stays: train them again to learn without this one. Backups, and what was exported before, are yours to erase. An unknown customer gets the same answer.
       parameters:
         - {name: id, in: path, required: true, description: the customer's id, schema: {type: string, minLength: 1, maxLength: 255}}

@@ -104,6 +104,8 @@ func (l *List) HasJoined(tenantID string, o *decision.Outcome, window func() dec
 	switch {
 	case o.Counted != nil:
 		return decision.Time(o.Counted.At) <= e.At
+	case o.Decided != 0:
+		return o.Decided <= e.At
 	case o.Provisional:
 		return decision.Time(o.At) <= e.At
 	case dated && second/1000 != e.At/1000:

@@ -106,12 +106,12 @@ func TestEveryStateCanBeLoaded(t *testing.T) {
 	for of := range extremes {
 		typ, _ := types.Of(of)
 		t.Run(string(of), rapid.MakeCheck(func(r *rapid.T) {
-			live := func(b Birth) *Model {
+			live := func(b Initial) *Model {
 				m := s.Spawn(b)
 				r.Cleanup(func() { await(t, func(p *Pending) { m.Stop(p) }) })
 				return m
 			}
-			b := Birth{ID: "m", Spec: drawSpec(r, of), Evidence: drawEvidence(r), Index: 1}
+			b := Initial{ID: "m", Spec: drawSpec(r, of), Evidence: drawEvidence(r), Index: 1}
 			m := live(b)
 			for range rapid.IntRange(1, 12).Draw(r, "steps") {
 				index := uint64(2)

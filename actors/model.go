@@ -45,7 +45,7 @@ type workspace struct {
 var workspaces = sync.Pool{New: func() any { return new(workspace) }}
 
 // begin makes the learner of a new actor, and publishes it.
-func (a *modelActor) begin(b Birth) {
+func (a *modelActor) begin(b Initial) {
 	if a.fault = b.Fault; a.fault == nil {
 		a.learn(b)
 	}
@@ -55,7 +55,7 @@ func (a *modelActor) begin(b Birth) {
 	}
 }
 
-func (a *modelActor) learn(b Birth) {
+func (a *modelActor) learn(b Initial) {
 	a.guard(b.Index, func() error {
 		if b.EvidenceState != nil {
 			counted, err := evidence.Load(b.Evidence, string(b.EvidenceState))

@@ -24,7 +24,7 @@ func newSystem(t *testing.T, onFault func(string, *Fault)) *System {
 	return s
 }
 
-func spawn(t *testing.T, s *System, b Birth) *Model {
+func spawn(t *testing.T, s *System, b Initial) *Model {
 	t.Helper()
 	m := s.Spawn(b)
 	t.Cleanup(func() { await(t, func(p *Pending) { m.Stop(p) }) })
@@ -45,8 +45,8 @@ func ask(offer string) *learn.Request {
 	return &learn.Request{OfferID: offer, Rand: rand.New(rand.NewPCG(1, 2))}
 }
 
-func epsilonBirth(id string) Birth {
-	return Birth{ID: id, Spec: &learn.Spec{Type: decision.EpsilonGreedy, Config: json.RawMessage(`{"epsilon":0}`)}, Index: 1}
+func epsilonInitial(id string) Initial {
+	return Initial{ID: id, Spec: &learn.Spec{Type: decision.EpsilonGreedy, Config: json.RawMessage(`{"epsilon":0}`)}, Index: 1}
 }
 
 func outcome(offer string, class decision.Classification, seq uint32) decision.Outcome {
@@ -70,7 +70,7 @@ func scoreOf(t *testing.T, m *Model, offer string) float64 {
 }
 
 func TestObservedIsPublishedWhenItHasPassed(t *testing.T) {
-	m := spawn(t, newSystem(t, nil), epsilonBirth("m"))
+	m := spawn(t, newSystem(t, nil), epsilonInitial("m"))
 	observe(t, m, 2, outcome("a", decision.Positive, 0), outcome("a", decision.Negative, 1), outcome("a", decision.Neutral, 2))
 	if got := scoreOf(t, m, "a"); got != 0.5 {
 		t.Errorf("score = %v, want 0.5 after one positive and one negative", got)
@@ -79,7 +79,7 @@ func TestObservedIsPublishedWhenItHasPassed(t *testing.T) {
 
 func TestCaptureIsAnExactCut(t *testing.T) {
 	s := newSystem(t, nil)
-	m, reference := spawn(t, s, epsilonBirth("m")), spawn(t, s, epsilonBirth("reference"))
+	m, reference := spawn(t, s, epsilonInitial("m")), spawn(t, s, epsilonInitial("reference"))
 	const before, after = 100, 50
 	p := NewPending()
 	for i := range uint32(before) {
@@ -109,7 +109,7 @@ func TestFaultIsMarkedAndOthersGoOn(t *testing.T) {
 		defer mu.Unlock()
 		faults = append(faults, id)
 	})
-	m, other := spawn(t, s, epsilonBirth("m")), spawn(t, s, epsilonBirth("other"))
+	m, other := spawn(t, s, epsilonInitial("m")), spawn(t, s, epsilonInitial("other"))
 	observe(t, m, 2, outcome("a", decision.Positive, 0))
 	good := (<-m.Capture()).State
 
@@ -150,7 +150,7 @@ func TestFaultIsMarkedAndOthersGoOn(t *testing.T) {
 
 // A learner that panics is a fault too, at the index of what it was applying.
 func TestPanicBecomesAFault(t *testing.T) {
-	m := spawn(t, newSystem(t, nil), epsilonBirth("m"))
+	m := spawn(t, newSystem(t, nil), epsilonInitial("m"))
 	await(t, func(p *Pending) {
 		m.Send(&Install{Index: 4, State: (<-m.Capture()).State, Pending: p, Since: &replay{each: func(func(*decision.Outcome)) error { panic("boom") }}})
 	})
@@ -163,19 +163,19 @@ func TestPanicBecomesAFault(t *testing.T) {
 	}
 }
 
-func TestABirthThatCannotBeLoadedIsFaulted(t *testing.T) {
+func TestAnInitialThatCannotBeLoadedIsFaulted(t *testing.T) {
 	s := newSystem(t, nil)
-	b := epsilonBirth("m")
+	b := epsilonInitial("m")
 	b.State, b.Index = panicky, 3
 	if f := spawn(t, s, b).Published().Fault; f == nil || f.Index != 3 {
 		t.Errorf("fault = %+v, want one at index 3", f)
 	}
-	b = epsilonBirth("n")
+	b = epsilonInitial("n")
 	b.Fault = &Fault{Index: 11, Reason: "before"}
 	if f := spawn(t, s, b).Published().Fault; f == nil || f.Index != 11 {
 		t.Errorf("fault = %+v, want the one it was born with", f)
 	}
-	b = Birth{ID: "o", Spec: &learn.Spec{Type: "unheard_of"}, Index: 12}
+	b = Initial{ID: "o", Spec: &learn.Spec{Type: "unheard_of"}, Index: 12}
 	if f := spawn(t, s, b).Published().Fault; f == nil || f.Index != 12 {
 		t.Errorf("fault = %+v, want one for an unknown type", f)
 	}
@@ -197,7 +197,7 @@ func (r *replay) Close() {
 
 func TestInstallReplaysWhatCameSince(t *testing.T) {
 	closed := 0
-	m := spawn(t, newSystem(t, nil), epsilonBirth("m"))
+	m := spawn(t, newSystem(t, nil), epsilonInitial("m"))
 	fresh := (<-m.Capture()).State
 	await(t, func(p *Pending) {
 		m.Send(&Install{Index: 5, State: fresh, Pending: p, Since: &replay{closed: &closed, each: func(f func(*decision.Outcome)) error {
@@ -221,9 +221,9 @@ func TestInstallReplaysWhatCameSince(t *testing.T) {
 }
 
 func TestConfigureKeepsTheState(t *testing.T) {
-	m := spawn(t, newSystem(t, nil), epsilonBirth("m"))
+	m := spawn(t, newSystem(t, nil), epsilonInitial("m"))
 	observe(t, m, 2, outcome("a", decision.Positive, 0), outcome("a", decision.Negative, 1))
-	spec := epsilonBirth("m").Spec
+	spec := epsilonInitial("m").Spec
 	spec.Filter.OfferIDs = []string{"b"}
 	before := m.Published().View
 	await(t, func(p *Pending) { m.Send(&Configure{Index: 3, Spec: spec, Pending: p}) })
@@ -249,11 +249,11 @@ func TestConfigureKeepsTheState(t *testing.T) {
 // A faulted model is configured all the same, so that what lifts the fault starts
 // from the configuration that the catalogue shows; a state of its own lifts it.
 func TestConfigureReachesAFaultedModel(t *testing.T) {
-	m := spawn(t, newSystem(t, nil), epsilonBirth("m"))
+	m := spawn(t, newSystem(t, nil), epsilonInitial("m"))
 	fault := func(index uint64) {
 		await(t, func(p *Pending) { m.Send(&Install{Index: index, State: panicky, Pending: p}) })
 	}
-	spec := epsilonBirth("m").Spec
+	spec := epsilonInitial("m").Spec
 	spec.Filter.OfferIDs = []string{"b"}
 
 	fault(2)
@@ -281,7 +281,7 @@ func TestConfigureReachesAFaultedModel(t *testing.T) {
 
 func TestAStoppedModelAnswersNotFound(t *testing.T) {
 	s := newSystem(t, nil)
-	m := s.Spawn(epsilonBirth("m"))
+	m := s.Spawn(epsilonInitial("m"))
 	await(t, func(p *Pending) { m.Stop(p) })
 	_, err := m.StateJSON(t.Context())
 	if decision.KindOf(err) != decision.KindNotFound {
@@ -291,7 +291,7 @@ func TestAStoppedModelAnswersNotFound(t *testing.T) {
 
 // Readers score on the published view while the actor learns.
 func TestConcurrentReads(t *testing.T) {
-	m := spawn(t, newSystem(t, nil), epsilonBirth("m"))
+	m := spawn(t, newSystem(t, nil), epsilonInitial("m"))
 	var readers sync.WaitGroup
 	stop := make(chan struct{})
 	for range 4 {
@@ -322,7 +322,7 @@ func TestConcurrentReads(t *testing.T) {
 }
 
 func TestScoringAllocatesNothing(t *testing.T) {
-	m := spawn(t, newSystem(t, nil), epsilonBirth("m"))
+	m := spawn(t, newSystem(t, nil), epsilonInitial("m"))
 	observe(t, m, 2, outcome("a", decision.Positive, 0))
 	req, res := ask("a"), learn.Result{}
 	if n := testenv.Allocs(1000, func() { m.Published().View.Score(req, &res) }); n != 0 {
@@ -333,7 +333,7 @@ func TestScoringAllocatesNothing(t *testing.T) {
 func BenchmarkModel(b *testing.B) {
 	s := NewSystem(zerolog.Nop(), nil)
 	defer s.Close()
-	m := s.Spawn(epsilonBirth("m"))
+	m := s.Spawn(epsilonInitial("m"))
 	req, res := ask("a"), learn.Result{}
 	b.Run("op=score-view", func(b *testing.B) {
 		b.ReportAllocs()
@@ -358,7 +358,7 @@ func BenchmarkModel(b *testing.B) {
 }
 
 func TestAMarkHasTheStateOfItsPlace(t *testing.T) {
-	m := newSystem(t, nil).Spawn(epsilonBirth("m"))
+	m := newSystem(t, nil).Spawn(epsilonInitial("m"))
 	for i, then := range []func(){
 		func() {},
 		func() { observe(t, m, 2, outcome("a", decision.Positive, 0)) },

@@ -29,9 +29,9 @@ type PublishedOptimization struct {
 	Fault *Fault
 }
 
-// OptimizationBirth is what an optimization starts from: a binary state or a fault,
+// OptimizationInitial is what an optimization starts from: a binary state or a fault,
 // both from a snapshot, or nothing.
-type OptimizationBirth struct {
+type OptimizationInitial struct {
 	ID    string
 	Plan  *optimization.Plan
 	State []byte
@@ -86,7 +86,7 @@ type observations struct{ reply chan<- Observations }
 type digest struct{ reply chan<- Captured }
 
 // SpawnOptimization starts an optimization's actor.
-func (s *System) SpawnOptimization(b OptimizationBirth) *Optimization {
+func (s *System) SpawnOptimization(b OptimizationInitial) *Optimization {
 	o := &Optimization{id: b.ID, root: s.actors.Root, gone: make(chan struct{})}
 	a := &optimizationActor{handle: o, plan: b.Plan, fault: b.Fault, log: s.log, onFault: s.onFault}
 	a.begin(b.State)

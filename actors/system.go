@@ -85,10 +85,10 @@ type Model struct {
 	stopped bool
 }
 
-// Birth is what a model starts from: a binary state (from a snapshot), a fault
+// Initial is what a model starts from: a binary state (from a snapshot), a fault
 // (from a snapshot), or a state in the API's shape, or nothing. A binary state with a
 // fault is one that cannot be loaded.
-type Birth struct {
+type Initial struct {
 	ID    string
 	Spec  *learn.Spec // not changed any more
 	JSON  []byte
@@ -105,7 +105,7 @@ type Birth struct {
 
 // Spawn starts a model's actor. A model whose learner cannot be made starts
 // faulted: the entry is in the log and the other nodes see the same.
-func (s *System) Spawn(b Birth) *Model {
+func (s *System) Spawn(b Initial) *Model {
 	m := &Model{id: b.ID, root: s.actors.Root}
 	a := &modelActor{model: m, system: s, spec: b.Spec, evidence: evidence.New(b.Evidence)}
 	a.typ, _ = types.Of(b.Spec.Type)

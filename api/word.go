@@ -28,8 +28,8 @@ var ModelTypes = []ModelType{
 // Valid reports whether t is a model type.
 func (t ModelType) Valid() bool { return slices.Contains(ModelTypes, t) }
 
-// Bandit reports whether the type keeps an arm per offer.
-func (t ModelType) Bandit() bool { return t == ThompsonBandit || t == EpsilonGreedy }
+// HasArms reports whether the type has an arm for each offer, and no features.
+func (t ModelType) HasArms() bool { return t == ThompsonBandit || t == EpsilonGreedy }
 
 // ModelStatus is where a model is in its life.
 type ModelStatus string

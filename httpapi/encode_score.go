@@ -36,7 +36,7 @@ func appendReasons(dst []byte, a *scoring.Answer) []byte {
 		return dst
 	}
 	dst = append(dst, `,"explanations":[`...)
-	if a.Model.ModelType.Bandit() {
+	if a.Model.ModelType.HasArms() {
 		dst = appendArms(dst, a.Arms)
 	} else {
 		dst = appendExplanations(dst, a.Result.Explanations)
@@ -78,7 +78,7 @@ func appendOffer(dst []byte, req *scoring.Request, a *scoring.Answer) []byte {
 		return jsontext.AppendNumber(jsontext.AppendText(dst, "offerId", arm.OfferID), "propensity", arm.Propensity)
 	case a.HasExpected:
 		dst = jsontext.AppendNumber(dst, "expected", a.Expected)
-	case !a.Model.ModelType.Bandit():
+	case !a.Model.ModelType.HasArms():
 		return dst
 	}
 	if req.Offer.ID != "" {

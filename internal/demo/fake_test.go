@@ -193,7 +193,7 @@ func (f *fakeEngine) rank(w http.ResponseWriter, r *http.Request) {
 				f.t.Errorf("the contextual bandit is given features made by hand: %v", o.Attributes)
 			}
 			scores[i].Score = f.draw(m, armOf(o.ID, &req))
-		case m.spec.ModelType.Bandit():
+		case m.spec.ModelType.HasArms():
 			scores[i].Score = f.draw(m, o.ID)
 		}
 	}
@@ -248,7 +248,7 @@ func (f *fakeEngine) respond(w http.ResponseWriter, r *http.Request) {
 		f.keys[o.IdempotencyKey] = true
 		f.outcomes = append(f.outcomes, *o)
 		for _, m := range f.models {
-			if m.spec.ModelType.Bandit() || m.spec.ModelType == decision.OnlineLearner || m.spec.LearningConfig.AutoLearn {
+			if m.spec.ModelType.HasArms() || m.spec.ModelType == decision.OnlineLearner || m.spec.LearningConfig.AutoLearn {
 				m.learn(o)
 			}
 		}

@@ -33,7 +33,7 @@ func newPolicies(entrants []*entrant, newcomer *entrant) []*policy {
 	for _, want := range []decision.ModelType{decision.EpsilonGreedy, decision.ThompsonBandit, decision.LogisticRegression} {
 		for _, e := range entrants {
 			if e.kind == want {
-				policies = append(policies, &policy{title: e.title, model: e, ready: want.Bandit()})
+				policies = append(policies, &policy{title: e.title, model: e, ready: want.HasArms()})
 			}
 		}
 	}

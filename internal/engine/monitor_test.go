@@ -96,7 +96,7 @@ func TestMonitoringOfWhatIsGone(t *testing.T) {
 	if _, err := n.Registry.DeleteModel(n.ctx, n.w(), a.ID, false); err != nil {
 		t.Fatal(err)
 	}
-	if l := n.Machine.Book.Life(n.tenant, a.ID); l != nil {
+	if l := n.Machine.Monitor.Life(n.tenant, a.ID); l != nil {
 		t.Errorf("a model that is gone has the life %+v", l)
 	}
 	// What comes of it later is dropped.
@@ -104,7 +104,7 @@ func TestMonitoringOfWhatIsGone(t *testing.T) {
 	if _, _, err := core.Do[machine.Nothing](n.ctx, n.Engine.Core, &command.Header{Kind: command.KindObserve, IdempotencyKey: "x"}, d); err != nil {
 		t.Fatal(err)
 	}
-	if l := n.Machine.Book.Life(n.tenant, a.ID); l != nil {
+	if l := n.Machine.Monitor.Life(n.tenant, a.ID); l != nil {
 		t.Errorf("a model that is gone has the life %+v", l)
 	}
 }

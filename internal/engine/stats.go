@@ -145,7 +145,7 @@ func (e *Engine) Stats() Stats {
 	s.AuditEntries, s.AuditDropped = m.Directory.AuditFigures()
 	s.JobsRunning = e.Jobs.UnderWay()
 	s.ReplicaChecks, s.Diverged = e.Checker.Checks.Load(), e.Checker.Err() != nil
-	s.Alerts, s.MonitorLost = m.Book.OpenAlerts(decision.TimeOf(time.Now())), e.Monitoring.Scores.Lost.Load()
+	s.Alerts, s.MonitorLost = m.Monitor.OpenAlerts(decision.TimeOf(time.Now())), e.Monitoring.Scores.Lost.Load()
 	if e.local.recorder != nil {
 		r := e.local.recorder.Stats()
 		s.OutcomesJoined, s.MonitorSample = r.Joined, r.SampleShare

@@ -66,7 +66,7 @@ func TestExportAndImport(t *testing.T) {
 				t.Errorf("the imported state has other bytes: %d and %d of them", len(b), len(a))
 			}
 			row := number("x", 0.3)
-			if !kind.Bandit() && kind != decision.ExternalEndpoint {
+			if !kind.HasArms() && kind != decision.ExternalEndpoint {
 				if a, b := from.score(m.ID, "o1", row), to.score(got.ID, "o1", row); a != b {
 					t.Errorf("score = %v, want %v", b, a)
 				}

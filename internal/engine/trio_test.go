@@ -247,7 +247,7 @@ func TestStatesAreCompared(t *testing.T) {
 		}
 	}
 	wrong, right := leader(t, nodes)
-	wrong.Machine.Book.Respond("t1", "a model that nobody made", now(), now(), true, false)
+	wrong.Machine.Monitor.Respond("t1", "a model that nobody made", now(), now(), true, false)
 	until(t, wrong.ctx, func() bool {
 		right[0].record(mixed(1)...)
 		return wrong.Checker.Err() != nil

@@ -57,7 +57,7 @@ func (s *Spec) knows(o *decision.Outcome) bool {
 	if s.Reward.Silence {
 		return false
 	}
-	return s.Type.Bandit() || s.Type == decision.NeuralCF || len(o.Attributes)+len(o.Context)+len(o.OfferAttributes) > 0
+	return s.Type.HasArms() || s.Type == decision.NeuralCF || len(o.Attributes)+len(o.Context)+len(o.OfferAttributes) > 0
 }
 
 // offerApart reports whether the learner takes the offer's attributes by themselves; the

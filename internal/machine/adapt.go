@@ -39,7 +39,7 @@ func applyAdapt(m *Machine, ctx *entryContext, tenant string, c command.Adapt) (
 		PreviousEvidence: done.PreviousEvidence, NewPrior: done.NewPrior, Paused: done.Paused,
 	}
 	if r.Action == evidence.ActionReset {
-		m.Book.Reset(tenant, c.ID, r.Scope.Name(r.ScopeID), ctx.at)
+		m.Monitor.Reset(tenant, c.ID, r.Scope.Name(r.ScopeID), ctx.at)
 	}
 	return a, nil
 }

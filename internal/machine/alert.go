@@ -38,10 +38,10 @@ func applyChangeAlerts(m *Machine, ctx *entryContext, tenant string, c command.C
 		}
 		if a.Opens != nil {
 			a.Opens.ModelID = a.Model
-			if s, ok := m.Book.Open(tenant, a.ID, *a.Opens, ctx.at); ok {
+			if s, ok := m.Monitor.Open(tenant, a.ID, *a.Opens, ctx.at); ok {
 				ctx.alerts = append(ctx.alerts, alertChange{action: "open", after: s})
 			}
-		} else if s, ok := m.Book.Close(tenant, a.Model, a.ID, a.Reason, ctx.at); ok {
+		} else if s, ok := m.Monitor.Close(tenant, a.Model, a.ID, a.Reason, ctx.at); ok {
 			ctx.alerts = append(ctx.alerts, closedAlert(s))
 		}
 	}
@@ -53,7 +53,7 @@ func applySnoozeAlert(m *Machine, ctx *entryContext, tenant string, c command.Sn
 	if c.Days > 0 {
 		action, until = "snooze", ctx.at+decision.Time(c.Days)*decision.Time(24*time.Hour/time.Millisecond)
 	}
-	before, after, ok := m.Book.Snooze(tenant, c.ID, until, m.actorOf(ctx.header), ctx.at)
+	before, after, ok := m.Monitor.Snooze(tenant, c.ID, until, m.actorOf(ctx.header), ctx.at)
 	if !ok {
 		return ModelAlert{}, decision.Errorf(decision.KindNotFound, "there is no open alert %q", c.ID)
 	}

@@ -328,7 +328,7 @@ func FuzzApply(f *testing.F) {
 		l.t = t
 		l.apply(c)
 		// And what the next node restores from is whole.
-		again := state.New(monitor.NewBook())
+		again := state.New(monitor.NewStore())
 		if err := again.Restore(func(name string) (string, error) {
 			form, err := l.m.Encoded(name)
 			return string(form), err

@@ -40,8 +40,8 @@ type Machine struct {
 	state.State
 	History   *history.Store // reads are safe from any goroutine
 	actors    *actors.System
-	Book      *monitor.Book // state.monitoring; reads are safe from any goroutine
-	Directory Directory     // reads are safe from any goroutine
+	Monitor   *monitor.Store // state.monitoring; reads are safe from any goroutine
+	Directory Directory      // reads are safe from any goroutine
 	tenants   map[string]*tenantRuntime
 	Shares    admission.Shares // safe from any goroutine
 	local     Options
@@ -137,16 +137,16 @@ func Answer[T any](result any) (v T, replayed bool, err error) {
 
 // New returns a machine without any state; Restore comes before the first Apply.
 func New(store *history.Store, system *actors.System, log zerolog.Logger, local Options) *Machine {
-	book := monitor.NewBook()
+	monitoring := monitor.NewStore()
 	if local.Changed == nil {
 		local.Changed = func(string) {}
 	}
 	m := &Machine{
-		local: local,
-		Book:  book, History: store, actors: system, log: log,
+		local:   local,
+		Monitor: monitoring, History: store, actors: system, log: log,
 		tenants: map[string]*tenantRuntime{}, serving: map[uint64]*Optimization{},
 	}
-	m.replaceState(state.New(book))
+	m.replaceState(state.New(monitoring))
 	store.Keep(func(tenant uint32) uint64 { return Part[*lake.Lake](&m.Directory).Has(tenant) })
 	return m
 }

@@ -55,11 +55,11 @@ func applyCreateModel(m *Machine, ctx *entryContext, tenant string, c command.Cr
 	if err != nil {
 		return nil, err
 	}
-	birth := actors.Birth{ID: rec.ID, Spec: &spec, JSON: stateOf(&c.Fields), Index: ctx.index}
+	initial := actors.Initial{ID: rec.ID, Spec: &spec, JSON: stateOf(&c.Fields), Index: ctx.index}
 	if c.Evidence != nil {
-		birth.EvidenceState, birth.Since = c.Evidence, m.since(ctx, m.tenants[tenant], c.Through)
+		initial.EvidenceState, initial.Since = c.Evidence, m.since(ctx, m.tenants[tenant], c.Through)
 	}
-	m.Directory.put(m.start(rec, birth))
+	m.Directory.put(m.start(rec, initial))
 	return &rec.Model, nil
 }
 
@@ -72,14 +72,14 @@ func stateOf(f *catalogue.ModelFields) []byte {
 }
 
 // start gives a model its actor. The caller updates the directory.
-func (m *Machine) start(rec *catalogue.ModelRecord, b actors.Birth) *Model {
+func (m *Machine) start(rec *catalogue.ModelRecord, b actors.Initial) *Model {
 	mr := m.spawn(rec, b)
 	m.tenants[rec.TenantID].models[rec.ID] = mr
 	return mr
 }
 
 // spawn is start without the model's tenant. Several goroutines may call it while nothing is applied.
-func (m *Machine) spawn(rec *catalogue.ModelRecord, b actors.Birth) *Model {
+func (m *Machine) spawn(rec *catalogue.ModelRecord, b actors.Initial) *Model {
 	t := m.tenants[rec.TenantID]
 	b.Evidence, b.Spec.Family = modelconfig.EvidenceOf(&rec.Model, b.Spec), rec.Family
 	mr := &Model{ID: rec.ID, TenantID: rec.TenantID, Ordinal: t.Ordinal, Actor: m.actors.Spawn(b), track: m.track(rec), directory: &m.Directory}
@@ -94,7 +94,7 @@ func (m *Machine) retire(ctx *entryContext, t *tenantRuntime, id string) {
 	m.Directory.Models().remove(id)
 	m.Directory.changes.Add(1)
 	m.Directory.silent.Count(t.ID, mr.spec, -1)
-	for _, s := range m.Book.Drop(t.ID, id, ctx.at) {
+	for _, s := range m.Monitor.Drop(t.ID, id, ctx.at) {
 		ctx.alerts = append(ctx.alerts, closedAlert(s))
 	}
 	if m.local.Recorder != nil {
@@ -142,7 +142,7 @@ func applyUpdateModel(m *Machine, ctx *entryContext, tenant string, c command.Up
 	counts := modelconfig.EvidenceOf(&rec.Model, &spec)
 	mr.set(rec, &spec, &counts)
 	if c.Fields.Relearns() {
-		m.Book.Renew(tenant, c.ID, ctx.at)
+		m.Monitor.Renew(tenant, c.ID, ctx.at)
 	}
 	mr.Actor.Send(&actors.Configure{Index: ctx.index, Spec: &spec, Evidence: counts, JSON: stateOf(&c.Fields), Learner: learner, Pending: ctx.pending})
 	return &rec.Model, nil
@@ -175,7 +175,7 @@ func applyInstallTraining(m *Machine, ctx *entryContext, tenant string, c comman
 	}
 	m.keepUnkept(ctx, t, mr, old)
 	mr.replace(rec)
-	m.Book.Renew(tenant, c.ID, ctx.at)
+	m.Monitor.Renew(tenant, c.ID, ctx.at)
 	if c.State == nil {
 		m.keep(ctx, t, mr, rec.Version)
 	} else {
@@ -203,7 +203,7 @@ func applyResetLearning(m *Machine, ctx *entryContext, tenant string, c command.
 	}
 	m.keep(ctx, t, mr, old.Version)
 	mr.replace(rec)
-	m.Book.Renew(tenant, c.ID, ctx.at)
+	m.Monitor.Renew(tenant, c.ID, ctx.at)
 	mr.Actor.Send(&actors.Reset{Index: ctx.index, Pending: ctx.pending})
 	m.keep(ctx, t, mr, rec.Version)
 	m.dropOldVersions(ctx, t, old, rec)
@@ -229,7 +229,7 @@ func applyRestoreVersion(m *Machine, ctx *entryContext, tenant string, c command
 	}
 	m.keepUnkept(ctx, t, mr, old)
 	mr.replace(rec)
-	m.Book.Renew(tenant, c.ID, ctx.at)
+	m.Monitor.Renew(tenant, c.ID, ctx.at)
 	ctx.batch.PutState(t.Ordinal, c.ID, rec.Version, state)
 	mr.Actor.Send(&actors.Install{Index: ctx.index, State: state, Pending: ctx.pending})
 	m.dropOldVersions(ctx, t, old, rec)
@@ -253,7 +253,7 @@ func applyImportModel(m *Machine, ctx *entryContext, tenant string, c command.Im
 	if err != nil {
 		return nil, err
 	}
-	m.Directory.put(m.start(rec, actors.Birth{ID: rec.ID, Spec: &spec, JSON: stateOf(f), State: c.State, Index: ctx.index}))
+	m.Directory.put(m.start(rec, actors.Initial{ID: rec.ID, Spec: &spec, JSON: stateOf(f), State: c.State, Index: ctx.index}))
 	for i, v := range rec.Versions {
 		if c.States[i] != nil {
 			ctx.batch.PutState(m.tenants[tenant].Ordinal, rec.ID, v.Version, c.States[i])

@@ -24,7 +24,7 @@ func (m *Machine) track(rec *catalogue.ModelRecord) *monitor.Track {
 func (m *Machine) countForModel(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) {
 	if mr := t.models[o.ModelID]; mr != nil {
 		if positive, _, ok := mr.spec.Label(o); ok {
-			m.Book.Respond(mr.TenantID, mr.ID, decision.Time(o.At), ctx.at, positive, o.Type == decision.NoResponse)
+			m.Monitor.Respond(mr.TenantID, mr.ID, decision.Time(o.At), ctx.at, positive, o.Type == decision.NoResponse)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func applyObserve(m *Machine, ctx *entryContext, _ string, c command.Observe) (N
 		if t := m.tenants[d.Tenant]; t == nil || t.models[d.Model] == nil {
 			continue
 		}
-		if err := m.Book.Add(d, ctx.at); err != nil {
+		if err := m.Monitor.Add(d, ctx.at); err != nil {
 			m.log.Error().Err(err).Str("model", d.Model).Msg("what a node learned of served scores is not in order and was dropped")
 		}
 	}
@@ -63,6 +63,6 @@ func applyDrifted(m *Machine, ctx *entryContext, tenant string, c command.Drifte
 	if _, _, err := m.runtime(tenant, c.ID); err != nil {
 		return Nothing{}, err
 	}
-	m.Book.Drifted(tenant, c.ID, c.Drifts, ctx.at)
+	m.Monitor.Drifted(tenant, c.ID, c.Drifts, ctx.at)
 	return Nothing{}, nil
 }

@@ -119,12 +119,12 @@ func (m *Machine) section(t *tenantRuntime, name string) (string, error) {
 // adopt makes the tenant of its pieces.
 func (m *Machine) adopt(ctx *entryContext, t *tenantRuntime, maxDrop float64) (catalogue.Tenant, error) {
 	read := func(name string) (string, error) { return m.section(t, name) }
-	others := state.New(monitor.NewBook())
+	others := state.New(monitor.NewStore())
 	if err := others.Restore(read); err != nil {
 		return t.Tenant, incomplete(err)
 	}
-	births, err := m.births(read, state.SectionModels)
-	observed, otherErr := m.births(read, state.SectionObservations)
+	initials, err := m.initials(read, state.SectionModels)
+	observed, otherErr := m.initials(read, state.SectionObservations)
 	if err = errors.Join(err, otherErr); err != nil {
 		return t.Tenant, incomplete(err)
 	}
@@ -132,7 +132,7 @@ func (m *Machine) adopt(ctx *entryContext, t *tenantRuntime, maxDrop float64) (c
 		return t.Tenant, incomplete(fmt.Errorf("the registry does not have it"))
 	}
 	for _, rec := range others.Catalogue.AllModels() {
-		b, ok := births[rec.ID]
+		b, ok := initials[rec.ID]
 		if !ok || m.Directory.Models().Get(rec.ID) != nil {
 			return t.Tenant, incomplete(fmt.Errorf("model %s has no state, or is here already", rec.ID))
 		}
@@ -141,7 +141,7 @@ func (m *Machine) adopt(ctx *entryContext, t *tenantRuntime, maxDrop float64) (c
 			return t.Tenant, incomplete(fmt.Errorf("model %s: %w", rec.ID, err))
 		}
 		b.Spec = &spec
-		births[rec.ID] = b
+		initials[rec.ID] = b
 	}
 	for _, o := range others.Optimizations.All() {
 		if _, ok := observed[o.ID]; !ok || m.Directory.Optimizations()[o.ID] != nil {
@@ -153,7 +153,7 @@ func (m *Machine) adopt(ctx *entryContext, t *tenantRuntime, maxDrop float64) (c
 		return t.Tenant, incomplete(err)
 	}
 	t.Tenant = m.State.Adopt(&others, t.ID, catalogue.Move{Place: catalogue.Entering, Attempt: t.Attempt})
-	return t.Tenant, m.begin(ctx, t, births, observed)
+	return t.Tenant, m.begin(ctx, t, initials, observed)
 }
 
 func incomplete(err error) error {
@@ -163,7 +163,7 @@ func incomplete(err error) error {
 	return &decision.Error{Kind: decision.KindConflict, Msg: "the tenant is not complete: " + err.Error(), Err: err}
 }
 
-func (m *Machine) births(read func(string) (string, error), name string) (map[string]actors.Birth, error) {
+func (m *Machine) initials(read func(string) (string, error), name string) (map[string]actors.Initial, error) {
 	form, err := read(name)
 	if err != nil {
 		return nil, err
@@ -172,14 +172,14 @@ func (m *Machine) births(read func(string) (string, error), name string) (map[st
 }
 
 // begin gives what a tenant brought its actors, and shows it to readers.
-func (m *Machine) begin(ctx *entryContext, t *tenantRuntime, births, observed map[string]actors.Birth) error {
+func (m *Machine) begin(ctx *entryContext, t *tenantRuntime, initials, observed map[string]actors.Initial) error {
 	for _, rec := range m.Catalogue.AllModels() {
 		if rec.TenantID == t.ID {
-			m.Directory.put(m.start(rec, births[rec.ID]))
+			m.Directory.put(m.start(rec, initials[rec.ID]))
 		}
 	}
 	for _, o := range m.Optimizations.Optimizations(t.ID) {
-		rt, err := m.startOptimization(o, actors.OptimizationBirth{State: observed[o.ID].State, Fault: observed[o.ID].Fault})
+		rt, err := m.startOptimization(o, actors.OptimizationInitial{State: observed[o.ID].State, Fault: observed[o.ID].Fault})
 		if err != nil {
 			return err
 		}

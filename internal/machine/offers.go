@@ -47,7 +47,7 @@ func (m *Machine) uncount(ctx *entryContext, t *tenantRuntime, o *decision.Outco
 		_, _, answers = mr.spec.Label(o)
 	}
 	if answers && mr != nil && mr.spec.Reward.Silence {
-		m.Book.Unrespond(mr.TenantID, mr.ID, decision.Time(silence.At), ctx.at)
+		m.Monitor.Unrespond(mr.TenantID, mr.ID, decision.Time(silence.At), ctx.at)
 	}
 }
 

@@ -68,7 +68,7 @@ func (m *Machine) refreshOptimization(o *optimization.Optimization) *Optimizatio
 
 // startOptimization gives an optimization its actor. The directory is the caller's
 // to tell.
-func (m *Machine) startOptimization(o *optimization.Optimization, b actors.OptimizationBirth) (*Optimization, error) {
+func (m *Machine) startOptimization(o *optimization.Optimization, b actors.OptimizationInitial) (*Optimization, error) {
 	plan, err := o.Plan()
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func applyCreateOptimization(m *Machine, ctx *entryContext, tenant string, c com
 	if err != nil {
 		return nil, err
 	}
-	rt, err := m.startOptimization(o, actors.OptimizationBirth{})
+	rt, err := m.startOptimization(o, actors.OptimizationInitial{})
 	if err != nil {
 		return nil, err // of a definition that was found valid above
 	}
@@ -282,17 +282,17 @@ func (m *Machine) restoreOptimizations(src *snapshot.Source) error {
 	if err != nil {
 		return err
 	}
-	births, err := state.ReadModels(states)
+	initials, err := state.ReadModels(states)
 	if err != nil {
 		return err
 	}
 	next := map[string]*Optimization{}
 	for _, o := range m.Optimizations.All() {
-		b, ok := births[o.ID]
+		b, ok := initials[o.ID]
 		if !ok {
 			return fmt.Errorf("optimization %s has no state in the snapshot", o.ID)
 		}
-		rt, err := m.startOptimization(o, actors.OptimizationBirth{State: b.State, Fault: b.Fault})
+		rt, err := m.startOptimization(o, actors.OptimizationInitial{State: b.State, Fault: b.Fault})
 		if err != nil {
 			return fmt.Errorf("optimization %s: %w", o.ID, err)
 		}

@@ -80,7 +80,7 @@ func TestADecisionIsOneResponse(t *testing.T) {
 			}
 			l.apply(recordCommand(o))
 		}
-		got, model := l.m.Offers.Report("t1", offers.Query{Days: 7}, at).Total.Responses-1, l.m.Book.Life("t1", "m").Days[0].Responses-1
+		got, model := l.m.Offers.Report("t1", offers.Query{Days: 7}, at).Total.Responses-1, l.m.Monitor.Life("t1", "m").Days[0].Responses-1
 		if got != c.offers || model != c.model {
 			t.Errorf("got %d responses of offers and %d of the model, want %+v", got, model, c)
 		}

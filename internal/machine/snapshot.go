@@ -124,9 +124,9 @@ func (c *machineCapture) Release() { c.history.Release() }
 // last.
 func (m *Machine) Restore(src *snapshot.Source) error {
 	m.stopActors()
-	next, applied := state.New(m.Book), m.History.Applied()
+	next, applied := state.New(m.Monitor), m.History.Applied()
 	if src == nil {
-		m.Book.Replace(nil)
+		m.Monitor.Replace(nil)
 		m.replaceState(next)
 		m.Directory.clear()
 		return m.History.Restore("", nil)
@@ -191,7 +191,7 @@ func (m *Machine) stopActors() {
 
 // restoreModels gives every model of the catalogue its actor with its state, as of a log index.
 func (m *Machine) restoreModels(s string, index uint64) error {
-	births, err := state.ReadModels(s)
+	initials, err := state.ReadModels(s)
 	if err != nil {
 		return err
 	}
@@ -205,7 +205,7 @@ func (m *Machine) restoreModels(s string, index uint64) error {
 	for worker := range errs {
 		group.Go(func() {
 			for i := worker; i < len(records) && errs[worker] == nil; i += len(errs) {
-				restored[i], errs[worker] = m.restoreModel(records[i], births, index)
+				restored[i], errs[worker] = m.restoreModel(records[i], initials, index)
 			}
 		})
 	}
@@ -228,8 +228,8 @@ func (m *Machine) restoreModels(s string, index uint64) error {
 
 // restoreModel starts a model. One whose configuration or state cannot be loaded is faulted,
 // and the node goes on with the others.
-func (m *Machine) restoreModel(rec *catalogue.ModelRecord, births map[string]actors.Birth, index uint64) (*Model, error) {
-	b, ok := births[rec.ID]
+func (m *Machine) restoreModel(rec *catalogue.ModelRecord, initials map[string]actors.Initial, index uint64) (*Model, error) {
+	b, ok := initials[rec.ID]
 	if !ok {
 		return nil, fmt.Errorf("model %s has no state in the snapshot", rec.ID)
 	}

@@ -135,7 +135,7 @@ func applyResetInput(m *Machine, ctx *entryContext, tenant string, c command.Res
 	}
 	m.keep(ctx, t, mr, old.Version)
 	mr.replace(rec)
-	m.Book.Renew(tenant, c.ID, ctx.at)
+	m.Monitor.Renew(tenant, c.ID, ctx.at)
 	ctx.batch.PutState(t.Ordinal, c.ID, rec.Version, state)
 	mr.Actor.Send(&actors.Install{Index: ctx.index, State: state, Pending: ctx.pending})
 	m.dropOldVersions(ctx, t, old, rec)

@@ -18,7 +18,7 @@ func spread(from, to int, n uint32) (c Counts) {
 }
 
 // week fills days with the same delta.
-func week(b *Book, from, days int, d Delta) {
+func week(b *Store, from, days int, d Delta) {
 	for i := range days {
 		now := noon + decision.Time(from+i)*dayMs
 		d.Tenant, d.Model, d.Day = "t", "m", int32(DateOf(now))
@@ -36,52 +36,52 @@ func TestAlerts(t *testing.T) {
 	with := func(change func(*Delta)) Delta { d := good; change(&d); return d }
 	cases := []struct {
 		name  string
-		fill  func(*Book)
+		fill  func(*Store)
 		at    int // days after the first
 		want  []string
 		since int // of the first alert, in days after the first
 	}{
-		{"all well", func(b *Book) { week(b, 0, 20, good) }, 19, nil, 0},
-		{"silent", func(b *Book) { week(b, 0, 10, good) }, 11, []string{RuleNoResponses}, 11},
-		{"silent for a day", func(b *Book) { week(b, 0, 10, good) }, 10, nil, 0},
-		{"the engine alone records that nobody answers", func(b *Book) {
+		{"all well", func(b *Store) { week(b, 0, 20, good) }, 19, nil, 0},
+		{"silent", func(b *Store) { week(b, 0, 10, good) }, 11, []string{RuleNoResponses}, 11},
+		{"silent for a day", func(b *Store) { week(b, 0, 10, good) }, 10, nil, 0},
+		{"the engine alone records that nobody answers", func(b *Store) {
 			week(b, 0, 10, good)
 			for day := decision.Time(10); day < 12; day++ {
 				b.Respond("t", "m", noon+day*dayMs, noon+day*dayMs, false, true)
 			}
 		}, 11, []string{RuleNoResponses}, 11},
-		{"served, never a response", func(b *Book) { week(b, 0, 4, Delta{Scores: spread(0, 10, 1)}) }, 3, []string{RuleNoResponses}, 2},
-		{"silent for long: not in use", func(b *Book) { week(b, 0, 1, good) }, 20, nil, 0},
-		{"one class", func(b *Book) {
+		{"served, never a response", func(b *Store) { week(b, 0, 4, Delta{Scores: spread(0, 10, 1)}) }, 3, []string{RuleNoResponses}, 2},
+		{"silent for long: not in use", func(b *Store) { week(b, 0, 1, good) }, 20, nil, 0},
+		{"one class", func(b *Store) {
 			week(b, 0, 10, with(func(d *Delta) { d.ResponsePositives, d.Positives = 0, nil }))
 		}, 9, []string{RuleOneClass}, 0},
-		{"scores that tell nothing", func(b *Book) {
+		{"scores that tell nothing", func(b *Store) {
 			week(b, 0, 10, good)
 			week(b, 10, 10, with(func(d *Delta) { d.Positives = d.Negatives }))
 		}, 19, []string{RuleAUC}, 0},
-		{"too few to judge", func(b *Book) {
+		{"too few to judge", func(b *Store) {
 			week(b, 0, 3, Delta{Positives: Counts{{3, 10}}, Negatives: Counts{{5, 10}}, Responses: 10, ResponsePositives: 5})
 		}, 2, nil, 0},
-		{"shifted", func(b *Book) {
+		{"shifted", func(b *Store) {
 			week(b, 0, 5, good)
 			week(b, 5, 3, with(func(d *Delta) { d.Scores = spread(40, 140, 20) }))
 		}, 7, []string{RuleScorePSI}, 5},
-		{"fewer", func(b *Book) {
+		{"fewer", func(b *Store) {
 			week(b, 0, 14, good)
 			week(b, 14, 7, with(func(d *Delta) { d.Responses, d.ResponsePositives = 200, 80 }))
 		}, 21, []string{RuleResponsesDrop}, 0},
-		{"inputs shifted", func(b *Book) {
+		{"inputs shifted", func(b *Store) {
 			week(b, 0, 3, good)
 			b.Drifted("t", "m", []Drift{{Field: "age", PSI: 0.4}, {Field: "tags", Member: "vip", PSI: 0.3}, {Field: "income", PSI: 0.2}}, noon+2*dayMs)
 		}, 2, []string{RulePredictorPSI, RulePredictorPSI}, 2},
-		{"inputs were measured long ago", func(b *Book) {
+		{"inputs were measured long ago", func(b *Store) {
 			b.Drifted("t", "m", []Drift{{Field: "age", PSI: 0.4}}, noon)
 			week(b, 0, 8, good)
 		}, 7, nil, 0},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			b := NewBook()
+			b := NewStore()
 			c.fill(b)
 			now := noon + decision.Time(c.at)*dayMs
 			alerts := b.Life("t", "m").Alerts("m", now)
@@ -109,7 +109,7 @@ func TestAlerts(t *testing.T) {
 // A training begins a new reference: what is normal is what the trained model
 // serves.
 func TestRenew(t *testing.T) {
-	b := NewBook()
+	b := NewStore()
 	week(b, 0, 3, Delta{Scores: spread(0, 100, 20)})
 	week(b, 3, 1, Delta{Scores: spread(90, 190, 20)})
 	if psi, ok := b.Life("t", "m").psi(DateOf(noon)+3, DateOf(noon)+3); !ok || psi < 0.25 {
@@ -133,9 +133,9 @@ func BenchmarkAlerts(b *testing.B) {
 	bad.Positives, bad.ResponsePositives = bad.Negatives, 0
 	for name, d := range map[string]Delta{"good": good, "bad": bad} {
 		b.Run("days="+name, func(b *testing.B) {
-			book := NewBook()
-			week(book, 0, KeptDays, d)
-			l, now := book.Life("t", "m"), noon+(KeptDays-1)*dayMs
+			store := NewStore()
+			week(store, 0, KeptDays, d)
+			l, now := store.Life("t", "m"), noon+(KeptDays-1)*dayMs
 			b.ReportAllocs()
 			for b.Loop() {
 				l.Alerts("m", now)
@@ -145,13 +145,13 @@ func BenchmarkAlerts(b *testing.B) {
 }
 
 // A snoozed alert stays open and is not counted, until its time is over or it closes. Without
-// one a book has the bytes that builds write which know no snoozes.
+// one a store has the bytes that builds write which know no snoozes.
 func TestSnooze(t *testing.T) {
 	b := filled()
 	at := noon + 9*dayMs
 	plain := string(b.Capture().Append(nil))
-	if plain[0] != bookVersion {
-		t.Errorf("a book without a snooze has version %d, want %d", plain[0], bookVersion)
+	if plain[0] != storeVersion {
+		t.Errorf("a store without a snooze has version %d, want %d", plain[0], storeVersion)
 	}
 	if n := b.OpenAlerts(at); n != 2 {
 		t.Fatalf("OpenAlerts() = %d, want 2", n)

@@ -52,7 +52,7 @@ func (a *Alert) sameAs(b *Alert) bool {
 }
 
 // Open makes an alert stand; ok is false when one about the same does already.
-func (b *Book) Open(tenant, id string, a Alert, now decision.Time) (s AlertRecord, ok bool) {
+func (b *Store) Open(tenant, id string, a Alert, now decision.Time) (s AlertRecord, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	l := b.life(tenant, a.ModelID, now)
@@ -66,7 +66,7 @@ func (b *Book) Open(tenant, id string, a Alert, now decision.Time) (s AlertRecor
 }
 
 // Close closes a model's alert; ok is false when it does not stand.
-func (b *Book) Close(tenant, model, id string, why Reason, now decision.Time) (s AlertRecord, ok bool) {
+func (b *Store) Close(tenant, model, id string, why Reason, now decision.Time) (s AlertRecord, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.lives[tenant][model] == nil {
@@ -94,7 +94,7 @@ func (s AlertRecord) closed(why Reason, now decision.Time) AlertRecord {
 
 // Snooze puts an open alert of a tenant off until a time, or makes it due at once when that
 // is 0. It returns the alert before and after; ok is false when there is no such alert.
-func (b *Book) Snooze(tenant, id string, until decision.Time, by string, now decision.Time) (before, after AlertRecord, ok bool) {
+func (b *Store) Snooze(tenant, id string, until decision.Time, by string, now decision.Time) (before, after AlertRecord, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for model, l := range b.lives[tenant] {
@@ -116,7 +116,7 @@ func (b *Book) Snooze(tenant, id string, until decision.Time, by string, now dec
 
 // OpenAlerts counts the open alerts of all models, without good news and those that are
 // snoozed.
-func (b *Book) OpenAlerts(now decision.Time) (n int) {
+func (b *Store) OpenAlerts(now decision.Time) (n int) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	for _, models := range b.lives {

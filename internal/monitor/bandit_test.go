@@ -13,7 +13,7 @@ import (
 )
 
 // served fills days of model m of tenant t, from a day on, with the same counts.
-func served(b *Book, from, days int, arms ...ArmCount) {
+func served(b *Store, from, days int, arms ...ArmCount) {
 	for i := range days {
 		now := noon + decision.Time(from+i)*dayMs
 		_ = b.Add(&Delta{Tenant: "t", Model: "m", Day: int32(DateOf(now)), Arms: arms}, now)
@@ -136,14 +136,14 @@ func TestCausesOfACollapse(t *testing.T) {
 		{name: "unexplained", policy: policy(undecided...), want: CauseUnexplained},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b := NewBook()
+			b := NewStore()
 			arms := c.arms
 			if arms == nil {
 				arms = []ArmCount{{"a", 495, 0}, {"b", 5, 0}}
 			}
 			served(b, 0, 3, ArmCount{"a", 300, 0}, ArmCount{"b", 200, 0})
 			if len(c.arms) > 0 { // requests that name one offer leave no other
-				b = NewBook()
+				b = NewStore()
 			}
 			served(b, 3, 3, arms...)
 			now := noon + 5*dayMs
@@ -182,15 +182,15 @@ func TestCausesOfACollapse(t *testing.T) {
 // A spread allocation has not collapsed, nor one of a handful of decisions, nor one
 // that collapsed long ago.
 func TestNoCollapse(t *testing.T) {
-	for name, fill := range map[string]func(*Book){
-		"spread":    func(b *Book) { served(b, 0, 6, ArmCount{"a", 300, 0}, ArmCount{"b", 200, 0}) },
-		"few":       func(b *Book) { served(b, 0, 6, ArmCount{"a", 40, 0}, ArmCount{"b", 0, 0}) },
-		"over":      func(b *Book) { served(b, 0, 3, ArmCount{"a", 500, 0}, ArmCount{"b", 1, 0}) },
-		"all named": func(b *Book) { served(b, 0, 6, ArmCount{"a", 0, 250}, ArmCount{"b", 0, 250}) },
-		"one arm":   func(b *Book) { served(b, 0, 6, ArmCount{"x", 500, 0}) },
-		"nothing":   func(b *Book) {},
+	for name, fill := range map[string]func(*Store){
+		"spread":    func(b *Store) { served(b, 0, 6, ArmCount{"a", 300, 0}, ArmCount{"b", 200, 0}) },
+		"few":       func(b *Store) { served(b, 0, 6, ArmCount{"a", 40, 0}, ArmCount{"b", 0, 0}) },
+		"over":      func(b *Store) { served(b, 0, 3, ArmCount{"a", 500, 0}, ArmCount{"b", 1, 0}) },
+		"all named": func(b *Store) { served(b, 0, 6, ArmCount{"a", 0, 250}, ArmCount{"b", 0, 250}) },
+		"one arm":   func(b *Store) { served(b, 0, 6, ArmCount{"x", 500, 0}) },
+		"nothing":   func(b *Store) {},
 	} {
-		b := NewBook()
+		b := NewStore()
 		fill(b)
 		p := policy(60, 540, 9, 91)
 		if name == "one arm" {
@@ -203,7 +203,7 @@ func TestNoCollapse(t *testing.T) {
 }
 
 func TestBanditReport(t *testing.T) {
-	b := NewBook()
+	b := NewStore()
 	served(b, 0, 20, ArmCount{"a", 30, 10}, ArmCount{"b", 60, 0}, ArmCount{"c", 0, 0})
 	now := noon + 19*dayMs
 	l := b.Life("t", "m")
@@ -238,7 +238,7 @@ func TestBanditReport(t *testing.T) {
 
 // The draws of a bandit in good health break the rules about scores.
 func TestBanditsAreNotJudgedByTheirScores(t *testing.T) {
-	b := NewBook()
+	b := NewStore()
 	week(b, 0, 10, Delta{
 		Scores: spread(0, 100, 20), Positives: spread(0, 90, 2), Negatives: spread(0, 90, 2), LogLoss: 1,
 		Responses: 280, ResponsePositives: 280, Arms: []ArmCount{{"a", 50, 0}, {"b", 50, 0}},
@@ -301,7 +301,7 @@ func TestArmsAreCountedConcurrently(t *testing.T) {
 	if len(d.Arms) != MaxArms+1 || d.Arms[0].OfferID != "" || d.Arms[0].Chosen != 40*each*workers || total != arms*each*workers {
 		t.Errorf("%d arms, %d of no name, %d in all, want %d, %d, %d", len(d.Arms), d.Arms[0].Chosen, total, MaxArms+1, 40*each*workers, arms*each*workers)
 	}
-	b := NewBook()
+	b := NewStore()
 	if err := b.Add(&d, noon); err != nil {
 		t.Fatal(err)
 	}

@@ -9,14 +9,14 @@ import (
 	"github.com/praetor-engine/praetor/internal/wire"
 )
 
-// A book's binary form: a version byte and a count of tenants; of each its id and
+// A store's binary form: a version byte and a count of tenants; of each its id and
 // a count of models; of each its id and its life, by ascending ids. A histogram
 // is its first bin, a count, and the counts of the bins from there.
 //
-// A book in which an alert is snoozed has version 2, where each alert ends with its snooze:
+// A store in which an alert is snoozed has version 2, where each alert ends with its snooze:
 // builds that do not know them write the same as this one as long as there are none.
 const (
-	bookVersion    = 1
+	storeVersion   = 1
 	snoozedVersion = 2
 )
 
@@ -31,7 +31,7 @@ const (
 	minAlert  = 17
 )
 
-// Append appends the book's binary form, the same on every node.
+// Append appends the store's binary form, the same on every node.
 func (c *Capture) Append(b []byte) []byte {
 	version := c.version()
 	b = wire.AppendUvarint(append(b, version), uint64(len(c.lives)))
@@ -53,7 +53,7 @@ func (c *Capture) version() byte {
 			}
 		}
 	}
-	return bookVersion
+	return storeVersion
 }
 
 func (l *Life) append(b []byte, version byte) []byte {
@@ -125,12 +125,12 @@ func (h *Histogram) append(b []byte) []byte {
 	return b
 }
 
-// Read reads a book's binary form.
+// Read reads a store's binary form.
 func Read(s string) (*Capture, error) {
 	r := wire.NewReader(s)
 	version := r.Byte()
-	if version != bookVersion && version != snoozedVersion {
-		r.Fail("want a book of version %d or %d, got %d", bookVersion, snoozedVersion, version)
+	if version != storeVersion && version != snoozedVersion {
+		r.Fail("want a store of version %d or %d, got %d", storeVersion, snoozedVersion, version)
 	}
 	c := &Capture{lives: map[string]map[string]*Life{}}
 	for range r.Count(minTenant) {

@@ -28,7 +28,7 @@ type Day struct {
 	// Arms are those of a bandit, ascending; kept for ArmDays.
 	Arms []ArmCount
 
-	era uint64 // see Book
+	era uint64 // see Store
 }
 
 func (d *Day) clone() *Day {

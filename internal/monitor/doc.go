@@ -8,7 +8,7 @@
 // A node alone knows the scores that it served. Its Recorder counts all of them
 // in a histogram for each model, and keeps each in a table of fixed size until
 // outcomes follow. What the node so learned goes to the log as small deltas of
-// histograms, about once a minute, and into the Book of every node. The Book is
+// histograms, about once a minute, and into the Store of every node. The Store is
 // replicated: it changes by the log alone, in its order, so that all nodes show
 // the same figures and raise the same alerts. A node that dies takes what it did
 // not yet report with it, a minute of joins at most, and the scores it had served
@@ -43,7 +43,7 @@
 // that are still within the window, it goes over to a sample: one half of the
 // customers (or decisions), then a quarter, and so on, by a hash, so that what is
 // kept is unbiased. Below that collisions displace some, the oldest first. When
-// less than a fifth is in use, the sample doubles, once a minute. The Book's counts
+// less than a fifth is in use, the sample doubles, once a minute. The Store's counts
 // of unnamed responses are scaled by the inverse share; AUC, log-loss and
 // calibration need no scale.
 //
@@ -78,13 +78,13 @@
 //
 // Which rules a model breaks is a function of its life and the time. An alert is a
 // fact of the log: it opens when the leader first finds a rule broken and closes
-// when it was kept for an hour; the Book keeps those that stand and the newest that
+// when it was kept for an hour; the Store keeps those that stand and the newest that
 // do not any more.
 //
 // # Bandits
 //
 // What a bandit served is counted by arm and day. Its health is judged by the entropy
 // of that, and by what its model holds of the arms by then (Policy), which is the
-// caller's to bring: the Book knows no learner. allocation.go and bandit.go have the
+// caller's to bring: the Store knows no learner. allocation.go and bandit.go have the
 // formulas and the bounds.
 package monitor

@@ -61,7 +61,7 @@ func TestJoinedFiguresAgainstRows(t *testing.T) {
 			}
 			rows = append(rows, learn.Scored{Score: score, Positive: positive})
 		}
-		b := NewBook()
+		b := NewStore()
 		for _, d := range r.Take(noon) {
 			if err := b.Add(&d, noon); err != nil {
 				t.Fatal(err)
@@ -291,9 +291,9 @@ func TestForget(t *testing.T) {
 	}
 }
 
-// filled is a book with a bit of everything.
-func filled() *Book {
-	b := NewBook()
+// filled is a store with a bit of everything.
+func filled() *Store {
+	b := NewStore()
 	rng := rand.New(rand.NewPCG(4, 4))
 	for day := range 10 {
 		now := noon + decision.Time(day)*dayMs
@@ -320,7 +320,7 @@ func filled() *Book {
 	return b
 }
 
-func TestBookReadsWhatItWrote(t *testing.T) {
+func TestStoreReadsWhatItWrote(t *testing.T) {
 	t.Run("", func(t *testing.T) { readsWhatItWrote(t, filled()) })
 	t.Run("with a snoozed alert", func(t *testing.T) {
 		b := filled()
@@ -329,13 +329,13 @@ func TestBookReadsWhatItWrote(t *testing.T) {
 	})
 }
 
-func readsWhatItWrote(t *testing.T, b *Book) {
+func readsWhatItWrote(t *testing.T, b *Store) {
 	want := b.Capture().Append(nil)
 	c, err := Read(string(want))
 	if err != nil {
 		t.Fatalf("Read() = %v", err)
 	}
-	again := NewBook()
+	again := NewStore()
 	again.Replace(c)
 	if got := again.Capture().Append(nil); string(got) != string(want) {
 		t.Error("what was read is not what was written")
@@ -375,7 +375,7 @@ func TestCapturesStay(t *testing.T) {
 }
 
 func TestDaysAreKeptAndForgotten(t *testing.T) {
-	b := NewBook()
+	b := NewStore()
 	for day := range 100 {
 		now := noon + decision.Time(day)*dayMs
 		b.Respond("t", "m", now, now, true, false)
@@ -399,7 +399,7 @@ func TestBadDeltas(t *testing.T) {
 		"bin": {Scores: Counts{{Bins, 1}}}, "not a number": {LogLoss: math.NaN()}, "negative loss": {LogLoss: -1},
 		"more positives": {Responses: 1, ResponsePositives: 2},
 	} {
-		if err := NewBook().Add(&d, noon); err == nil {
+		if err := NewStore().Add(&d, noon); err == nil {
 			t.Errorf("%s: no error", name)
 		}
 	}

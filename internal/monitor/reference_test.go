@@ -38,7 +38,7 @@ func TestFiguresEqualTheReference(t *testing.T) {
 					t.Fatalf("outcome %d was not joined", i)
 				}
 			}
-			b := NewBook()
+			b := NewStore()
 			for _, d := range r.Take(noon) {
 				if err := b.Add(&d, noon); err != nil {
 					t.Fatal(err)

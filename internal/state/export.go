@@ -66,7 +66,7 @@ const maxPieces = 1 << 20
 // position of the snapshot, a uvarint, and as many pieces as make a command: all of them, or only
 // the interactions after a position. dir is for files that it needs meanwhile.
 func ExportTenant(ctx context.Context, src *snapshot.Source, dir, id string, after uint64, onlyRows bool, write func(pieces []byte) error) (err error) {
-	s := New(monitor.NewBook())
+	s := New(monitor.NewStore())
 	if err := s.Restore(func(name string) (string, error) { return ReadNewSection(src, name) }); err != nil {
 		return err
 	}
@@ -168,14 +168,14 @@ func (x *export) sections(src *snapshot.Source, s *State, past *history.Store) e
 
 // modelsOf returns the models' section with some of them.
 func modelsOf(form string, ids map[string]bool) (string, error) {
-	births, err := ReadModels(form)
+	initials, err := ReadModels(form)
 	if err != nil {
 		return "", err
 	}
 	b := wire.AppendUvarint([]byte{ModelsVersion}, uint64(len(ids)))
-	for id, birth := range births {
+	for id, initial := range initials {
 		if ids[id] {
-			b = AppendModel(b, id, actors.Captured{Fault: birth.Fault, State: birth.State, Evidence: birth.EvidenceState})
+			b = AppendModel(b, id, actors.Captured{Fault: initial.Fault, State: initial.State, Evidence: initial.EvidenceState})
 		}
 	}
 	return string(b), nil

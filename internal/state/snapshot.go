@@ -80,20 +80,20 @@ func ReadNewSection(src *snapshot.Source, name string) (string, error) {
 }
 
 // ReadModels reads what a models' section has, by the models' ids.
-func ReadModels(s string) (map[string]actors.Birth, error) {
+func ReadModels(s string) (map[string]actors.Initial, error) {
 	r := wire.NewReader(s)
 	if version := r.Byte(); version != ModelsVersion {
 		r.Fail("want models of version %d, got %d", ModelsVersion, version)
 	}
-	births := map[string]actors.Birth{}
+	initials := map[string]actors.Initial{}
 	for range r.Count(minModelSize) {
-		b := actors.Birth{ID: strings.Clone(r.String())}
+		b := actors.Initial{ID: strings.Clone(r.String())}
 		if r.Bool() {
 			b.Fault = &actors.Fault{Index: r.Uvarint(), Reason: strings.Clone(r.String())}
 		} else {
 			b.State, b.EvidenceState = []byte(r.String()), []byte(r.String())
 		}
-		births[b.ID] = b
+		initials[b.ID] = b
 	}
-	return births, r.Close()
+	return initials, r.Close()
 }

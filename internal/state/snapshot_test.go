@@ -14,18 +14,18 @@ func FuzzReadModels(f *testing.F) {
 	f.Add("\x01\xff\xff\xff\xff\x0f")
 	f.Add("")
 	f.Fuzz(func(t *testing.T, s string) {
-		births, err := ReadModels(s)
+		initials, err := ReadModels(s)
 		if err != nil {
 			return
 		}
 		// What can be read can be written, and then reads the same.
-		b := wire.AppendUvarint([]byte{ModelsVersion}, uint64(len(births)))
-		for id, birth := range births {
-			b = AppendModel(b, id, actors.Captured{State: birth.State, Fault: birth.Fault})
+		b := wire.AppendUvarint([]byte{ModelsVersion}, uint64(len(initials)))
+		for id, initial := range initials {
+			b = AppendModel(b, id, actors.Captured{State: initial.State, Fault: initial.Fault})
 		}
 		again, err := ReadModels(string(b))
-		if err != nil || len(again) != len(births) {
-			t.Fatalf("%d models read back as %d: %v", len(births), len(again), err)
+		if err != nil || len(again) != len(initials) {
+			t.Fatalf("%d models read back as %d: %v", len(initials), len(again), err)
 		}
 	})
 }

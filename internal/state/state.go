@@ -28,7 +28,7 @@ type State struct {
 	Labels        *labels.Memory
 	Offers        *offers.Store
 	Trials        *offers.Store // of the experiments' variants
-	Monitoring    *monitor.Book
+	Monitoring    *monitor.Store
 	Events        *event.Store
 	Optimizations *optimization.Registry // like the catalogue
 	Erasures      *erasure.List
@@ -44,11 +44,11 @@ func NewParts() []part.Part {
 	}
 }
 
-// New returns an empty state. The book has readers who take no lock, so a
+// New returns an empty state. The store of the monitoring has readers who take no lock, so a
 // machine has one for its whole life, and restoring fills it in place.
-func New(book *monitor.Book) State {
+func New(monitoring *monitor.Store) State {
 	return State{
-		Catalogue: catalogue.New(), Answers: idempotency.New(), Labels: labels.New(), Offers: offers.New(), Trials: offers.New(), Monitoring: book,
+		Catalogue: catalogue.New(), Answers: idempotency.New(), Labels: labels.New(), Offers: offers.New(), Trials: offers.New(), Monitoring: monitoring,
 		Events: event.NewStore(), Optimizations: optimization.NewRegistry(), Erasures: &erasure.List{}, Own: NewParts(),
 	}
 }

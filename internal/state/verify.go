@@ -34,20 +34,20 @@ func CheckModels(read func(section string) (string, error)) error {
 	if err != nil {
 		return fmt.Errorf("the registry cannot be loaded: %w", err)
 	}
-	births, err := ReadModels(models)
+	initials, err := ReadModels(models)
 	if err != nil {
 		return fmt.Errorf("the models cannot be read: %w", err)
 	}
 	var problems []error
 	for _, rec := range c.AllModels() {
-		if err := checkModel(&rec.Model, births[rec.ID]); err != nil {
+		if err := checkModel(&rec.Model, initials[rec.ID]); err != nil {
 			problems = append(problems, fmt.Errorf("model %s of tenant %s cannot be loaded: %w", rec.ID, rec.TenantID, err))
 		}
 	}
 	return errors.Join(problems...)
 }
 
-func checkModel(m *catalogue.Model, b actors.Birth) error {
+func checkModel(m *catalogue.Model, b actors.Initial) error {
 	if b.Fault != nil {
 		return nil // it was out of service
 	}

@@ -62,7 +62,7 @@ func alertPlace(a *machine.ModelAlert) string {
 // alerts returns the alerts of a tenant that the filter permits, in their order.
 func (s *Monitoring) alerts(tenant string, f *AlertFilter, now decision.Time) []machine.ModelAlert {
 	all := []machine.ModelAlert{}
-	for id, life := range s.Machine.Book.Tenant(tenant) {
+	for id, life := range s.Machine.Monitor.Tenant(tenant) {
 		mr, err := s.Machine.Directory.Find(tenant, id)
 		if err != nil || (f.ModelID != "" && f.ModelID != id) {
 			continue
@@ -120,7 +120,7 @@ func (w *Watcher) Look(ctx context.Context, now decision.Time) {
 	seen := map[string]decision.Time{}
 	for tenant := range w.monitoring.Machine.Directory.Tenants() {
 		var changes []command.AlertChange
-		for id, life := range w.monitoring.Machine.Book.Tenant(tenant) {
+		for id, life := range w.monitoring.Machine.Monitor.Tenant(tenant) {
 			if mr, err := w.monitoring.Machine.Directory.Find(tenant, id); err == nil {
 				changes = w.compare(changes, mr, life, seen, now)
 			}

@@ -43,7 +43,7 @@ func (s *Monitoring) Report(tenant, id string, days int, now decision.Time) (Rep
 		return Report{}, decision.Invalid("days", "must be 1 to %d, got %d", MaxDays, days)
 	}
 	m := &mr.Record().Model
-	life := s.Machine.Book.Life(tenant, id)
+	life := s.Machine.Monitor.Life(tenant, id)
 	r := Report{ModelKey: m.Key, ModelType: m.ModelType, Report: life.Report(id, days, s.broken(mr, life, now), now)}
 	if p := policyOf(mr, now); p != nil {
 		r.Bandit = life.Bandit(p, now)
@@ -60,7 +60,7 @@ func (s *Monitoring) ReportAll(tenant string, days int, now decision.Time) ([]ap
 		return nil, decision.Invalid("days", "must be 1 to %d, got %d", MaxDays, days)
 	}
 	all := []api.ModelFigures{}
-	lives := s.Machine.Book.Tenant(tenant)
+	lives := s.Machine.Monitor.Tenant(tenant)
 	for id, mr := range s.Machine.Directory.Models().All() {
 		if mr.TenantID != tenant {
 			continue
@@ -140,7 +140,7 @@ func (s *Monitoring) MeasureDrifts(ctx context.Context, now decision.Time) {
 			return
 		}
 		rec := mr.Record()
-		life := s.Machine.Book.Life(mr.TenantID, id)
+		life := s.Machine.Monitor.Life(mr.TenantID, id)
 		if rec.LastTrainedAt == 0 || !rec.Status.Scores() || life == nil || now-life.DriftsAt < driftsEvery || life.LastResponse <= life.DriftsAt {
 			continue
 		}

@@ -79,7 +79,7 @@ func warnings(m *registry.Offline, l *logged.Log) (all []string) {
 	if m.Adapts {
 		warn("an engine corrects the scores of %s by evidence; this evaluates its own scores", m.Model.Key)
 	}
-	if l.Bare > 0 && !m.Model.ModelType.Bandit() {
+	if l.Bare > 0 && !m.Model.ModelType.HasArms() {
 		warn("%d of %d decisions were logged without features: %s scores them as if they had none", l.Bare, l.Decisions, m.Model.Key)
 	}
 	if l.OtherOffer > 0 {

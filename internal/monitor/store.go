@@ -8,7 +8,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
-// The bounds of what the Book keeps.
+// The bounds of what the Store keeps.
 const (
 	// KeptDays is how many days are stored of a model, today's included.
 	KeptDays = 35
@@ -47,24 +47,24 @@ type Life struct {
 	// Resets are the newest of those that somebody made, oldest first.
 	Resets []Reset
 
-	era uint64 // see Book
+	era uint64 // see Store
 }
 
-// Book holds the lives of all models. It changes by the log alone: one goroutine
+// Store holds the lives of all models. It changes by the log alone: one goroutine
 // changes it, others may read. A reader, or a snapshot, gets what is there by
 // reference and nobody changes that any more: whoever changes a life or a day of
-// an earlier era than the Book's clones it first.
-type Book struct {
+// an earlier era than the Store's clones it first.
+type Store struct {
 	mu    sync.RWMutex
 	era   uint64
 	lives map[string]map[string]*Life // tenant → model
 }
 
-// NewBook returns an empty book.
-func NewBook() *Book { return &Book{lives: map[string]map[string]*Life{}} }
+// NewStore returns an empty store.
+func NewStore() *Store { return &Store{lives: map[string]map[string]*Life{}} }
 
 // life returns a life to be changed.
-func (b *Book) life(tenant, model string, now decision.Time) *Life {
+func (b *Store) life(tenant, model string, now decision.Time) *Life {
 	models := b.lives[tenant]
 	if models == nil {
 		models = map[string]*Life{}
@@ -86,7 +86,7 @@ func (b *Book) life(tenant, model string, now decision.Time) *Life {
 
 // day returns a day of a life to be changed, nil for one that is too long ago, or
 // not to come before tomorrow.
-func (b *Book) day(l *Life, date Date, now decision.Time) *Day {
+func (b *Store) day(l *Life, date Date, now decision.Time) *Day {
 	today := DateOf(now)
 	if date <= today-KeptDays || date > today+1 {
 		return nil
@@ -108,7 +108,7 @@ func (b *Book) day(l *Life, date Date, now decision.Time) *Day {
 }
 
 // forgetArms drops the arms of days that are too long ago.
-func (b *Book) forgetArms(l *Life, today Date) {
+func (b *Store) forgetArms(l *Life, today Date) {
 	for i, d := range l.Days {
 		if d.Date > today-ArmDays || len(d.Arms) == 0 {
 			continue
@@ -123,7 +123,7 @@ func (b *Book) forgetArms(l *Life, today Date) {
 
 // Respond counts a response that names the model: recorded now, of the time at. A silent one
 // is the engine's own record that nobody answered.
-func (b *Book) Respond(tenant, model string, at, now decision.Time, positive, silent bool) {
+func (b *Store) Respond(tenant, model string, at, now decision.Time, positive, silent bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	l := b.life(tenant, model, now)
@@ -141,7 +141,7 @@ func (b *Book) Respond(tenant, model string, at, now decision.Time, positive, si
 }
 
 // Unrespond takes back a response that was not positive.
-func (b *Book) Unrespond(tenant, model string, at, now decision.Time) {
+func (b *Store) Unrespond(tenant, model string, at, now decision.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if d := b.day(b.life(tenant, model, now), DateOf(at), now); d != nil && d.Responses > d.Positives {
@@ -151,7 +151,7 @@ func (b *Book) Unrespond(tenant, model string, at, now decision.Time) {
 
 // Add adds what a node learned. A delta of a day that is not stored is dropped, but
 // for the time of its responses.
-func (b *Book) Add(d *Delta, now decision.Time) error {
+func (b *Store) Add(d *Delta, now decision.Time) error {
 	if err := d.check(); err != nil {
 		return err
 	}
@@ -197,7 +197,7 @@ func (l *Life) takesReference(date Date) bool {
 }
 
 // Renew begins a new reference: the model was trained, reset or restored.
-func (b *Book) Renew(tenant, model string, now decision.Time) {
+func (b *Store) Renew(tenant, model string, now decision.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.lives[tenant][model] == nil {
@@ -209,7 +209,7 @@ func (b *Book) Renew(tenant, model string, now decision.Time) {
 }
 
 // Drifted replaces the drifts of the model's inputs.
-func (b *Book) Drifted(tenant, model string, drifts []Drift, now decision.Time) {
+func (b *Store) Drifted(tenant, model string, drifts []Drift, now decision.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	l := b.life(tenant, model, now)
@@ -217,7 +217,7 @@ func (b *Book) Drifted(tenant, model string, drifts []Drift, now decision.Time) 
 }
 
 // Reset notes that what the model learned of a scope was reset.
-func (b *Book) Reset(tenant, model, scope string, now decision.Time) {
+func (b *Store) Reset(tenant, model, scope string, now decision.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	l := b.life(tenant, model, now)
@@ -228,7 +228,7 @@ func (b *Book) Reset(tenant, model, scope string, now decision.Time) {
 }
 
 // Drop forgets a model. It returns the alerts that stood, now closed.
-func (b *Book) Drop(tenant, model string, now decision.Time) (closed []AlertRecord) {
+func (b *Store) Drop(tenant, model string, now decision.Time) (closed []AlertRecord) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if l := b.lives[tenant][model]; l != nil {
@@ -240,8 +240,8 @@ func (b *Book) Drop(tenant, model string, now decision.Time) (closed []AlertReco
 	return closed
 }
 
-// Adopt takes a tenant of another book, which is not used any more.
-func (b *Book) Adopt(from *Book, tenant string) {
+// Adopt takes a tenant of another store, which is not used any more.
+func (b *Store) Adopt(from *Store, tenant string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if lives := from.lives[tenant]; lives != nil {
@@ -250,7 +250,7 @@ func (b *Book) Adopt(from *Book, tenant string) {
 }
 
 // DropTenant forgets all models of a tenant.
-func (b *Book) DropTenant(tenant string) {
+func (b *Store) DropTenant(tenant string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.lives, tenant)
@@ -258,7 +258,7 @@ func (b *Book) DropTenant(tenant string) {
 
 // Life returns what is known of a model; it is not to be changed, and stays as it
 // is. nil: nothing is known.
-func (b *Book) Life(tenant, model string) *Life {
+func (b *Store) Life(tenant, model string) *Life {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.era++
@@ -266,18 +266,18 @@ func (b *Book) Life(tenant, model string) *Life {
 }
 
 // Tenant returns the lives of a tenant's models, as Life does.
-func (b *Book) Tenant(tenant string) map[string]*Life {
+func (b *Store) Tenant(tenant string) map[string]*Life {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.era++
 	return maps.Clone(b.lives[tenant])
 }
 
-// Capture is the Book as of one moment.
+// Capture is the Store as of one moment.
 type Capture struct{ lives map[string]map[string]*Life }
 
-// Capture takes the Book by reference.
-func (b *Book) Capture() *Capture {
+// Capture takes the Store by reference.
+func (b *Store) Capture() *Capture {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.era++
@@ -290,7 +290,7 @@ func (b *Book) Capture() *Capture {
 
 // Restore replaces everything by what Capture's Append wrote, by nothing when that is
 // empty.
-func (b *Book) Restore(form string) error {
+func (b *Store) Restore(form string) error {
 	if form == "" {
 		b.Replace(nil)
 		return nil
@@ -304,7 +304,7 @@ func (b *Book) Restore(form string) error {
 
 // Replace replaces everything by what the capture holds, by nothing when it is
 // nil.
-func (b *Book) Replace(c *Capture) {
+func (b *Store) Replace(c *Capture) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.era++

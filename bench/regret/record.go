@@ -123,7 +123,7 @@ func trainings(ctx context.Context, rounds int, l *optimization.Learned, plan *o
 	for round := range rounds {
 		from := time.Now()
 		table, _ := l.Mark(now)
-		trained, err := posterior.Train(ctx, plan.Space, plan.Model, plan.Reward, table.Observed(), posterior.Options{Seed: uint64(round)})
+		trained, err := posterior.Train(ctx, plan.Space, plan.Model, plan.Reward, table.Observed(), posterior.Options{Seed: uint64(round), Weighted: table.Weighted()})
 		if err != nil {
 			return nil, fmt.Errorf("bench: %w", err)
 		}

@@ -32,6 +32,7 @@ func TestHasJoined(t *testing.T) {
 	for want, all := range map[bool][]decision.Outcome{
 		true: {
 			{DecisionID: id(9)},
+			{DecisionID: "of a client", Decided: 10_400},
 			{Provisional: true, At: 10_400},
 			{Counted: &decision.Counted{At: 10_400}},
 			{Type: decision.NoResponse, At: 15_400},
@@ -40,6 +41,7 @@ func TestHasJoined(t *testing.T) {
 		false: {
 			{DecisionID: id(10)},
 			{DecisionID: "of a client"},
+			{DecisionID: "of a client", Decided: 10_600},
 			{Provisional: true, At: 10_600},
 			{Counted: &decision.Counted{At: 10_600}},
 			{Type: decision.NoResponse, At: 15_600},
@@ -55,4 +57,17 @@ func TestHasJoined(t *testing.T) {
 			}
 		}
 	}
+}
+
+func FuzzRead(f *testing.F) {
+	f.Add(string(Append(nil, Erasure{Of(Customer, "t", "c"), 1, 5}, Erasure{Of(Tenant, "u", ""), 2, 6})))
+	f.Fuzz(func(t *testing.T, form string) {
+		l, err := Read(form)
+		if err != nil {
+			return
+		}
+		if again, err := Read(string(l.Capture()(nil))); err != nil || !reflect.DeepEqual(again, l) {
+			t.Errorf("got %+v, %v after writing %+v", again, err, l)
+		}
+	})
 }

@@ -3414,6 +3414,7 @@ paths:
       description: |
         Exposures and conversions up to the latest event. An exposure younger than the conversion window (`immature_exposures`) counts in the rates by the share of rewards that come within its age.
         `measured_lift` compares the treated visitors with the held-out ones, within each period of one `holdout_percentage`; its interval and p need 100 visitors on each side.
+        With few held-out conversions they are those of the logarithm of the ratio, and the interval is not symmetric.
         A period with far too few held out for its percentage is not compared. The lift is null if no period is left, or if the holdout's mean is 0 or less.
       parameters:
         - {$ref: "#/components/parameters/OptimizationID"}

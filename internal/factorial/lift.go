@@ -46,7 +46,7 @@ func (l *Lift) Reason(holdout Arm) string {
 // m and h are the means of a visitor, V their variances: p(1−p)/n of a proportion,
 // the sample variance over n of a number. se is the delta method's for a ratio
 // (G. Casella, R. L. Berger, Statistical Inference, 5.5.4). The interval is
-// L ± 1.96·se, p that of z = L/se.
+// L ± 1.96·se, p that of z = L/se, unless h is too uncertain for that: see test.
 func MeasureLift(treated, holdout Arm, numeric bool) Lift {
 	return StratifiedLift([]Stratum{{Treated: treated, Holdout: holdout}}, nil, numeric)
 }
@@ -128,11 +128,33 @@ func StratifiedLift(strata []Stratum, overlaps []Overlap, numeric bool) (l Lift)
 	if min(treated, holdout, l.TreatedUsers, l.HoldoutUsers) < MinLiftUsers || !(l.SE > 0) {
 		return l
 	}
+	l.test(math.Sqrt(vh) / h)
+	return l
+}
+
+const (
+	// A ratio is near to normal while the relative error of its denominator is at most this
+	// (W. G. Cochran, Sampling Techniques, 6.3).
+	maxNormalError = 0.1
+	// Of values that are not negative, a ratio's relative error is at most √2. Beyond that, gains
+	// and losses cancel, and the logarithm says nothing.
+	maxLogError = 1.5
+)
+
+// test sets the interval and p, given the relative error of h. Where that is large the ratio is
+// skewed, so both are of its logarithm (D. Katz et al., Biometrics 34, 1978). Elsewhere they are
+// symmetric, as the check values of the API demand.
+func (l *Lift) test(holdoutError float64) {
 	const z = 1.96 // as experimenters write it; the quantile is 1.959964
 	l.Tested = true
+	if ratio := 100 + l.Percent; holdoutError > maxNormalError && l.SE < maxLogError*ratio {
+		se := l.SE / ratio
+		l.Lower, l.Upper = ratio*math.Exp(-z*se)-100, ratio*math.Exp(z*se)-100
+		l.P = math.Erfc(math.Abs(math.Log(ratio/100)/se) / math.Sqrt2)
+		return
+	}
 	l.Lower, l.Upper = l.Percent-z*l.SE, l.Percent+z*l.SE
 	l.P = math.Erfc(math.Abs(l.Percent/l.SE) / math.Sqrt2)
-	return l
 }
 
 func (s *Stratum) weight() float64 {

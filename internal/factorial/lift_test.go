@@ -38,3 +38,56 @@ func TestLiftIntervalsCoverTheTruth(t *testing.T) {
 		}
 	}
 }
+
+// With few conversions among the held out, the interval still covers the truth, and a large lift
+// is found.
+func TestLiftWithFewConversions(t *testing.T) {
+	const runs = 4000
+	for _, c := range []struct {
+		held        int
+		p, q, found float64
+	}{{100, 0.02, 0.02, 0}, {500, 0.02, 0.02, 0}, {500, 0.05, 0.05, 0}, {500, 0.2, 0.2, 0}, {200, 0.007, 0.3, 99}} {
+		rng := rand.New(rand.NewPCG(12, 1))
+		draw := func(n int, p float64) Arm {
+			a := Arm{Users: uint64(n)}
+			for range n {
+				if rng.Float64() < p {
+					a.Sum++
+				}
+			}
+			return a
+		}
+		var tested, above, below, found float64
+		truth := 100 * (c.q - c.p) / c.p
+		for range runs {
+			l := MeasureLift(draw(9*c.held, c.q), draw(c.held, c.p), false)
+			if !l.Tested {
+				continue
+			}
+			tested++
+			if truth > l.Upper {
+				above++
+			} else if truth < l.Lower {
+				below++
+			}
+			if l.P < 0.05 {
+				found++
+			}
+		}
+		above, below, found = 100*above/runs, 100*below/runs, 100*found/tested
+		t.Logf("%+v: the truth is above in %.1f %%, below in %.1f %%; a difference is found in %.1f %%", c, above, below, found)
+		if max(above, below) > 5 || above+below > 6 || found < c.found {
+			t.Errorf("%+v: want at most 5 %% on a side and 6 %% on both", c)
+		}
+	}
+}
+
+// Rewards may be negative, and a ratio near or below 0 has no useful logarithm.
+func TestLiftThatTakesAllIsFound(t *testing.T) {
+	for _, sum := range []float64{-200, 0, 1} {
+		l := MeasureLift(Arm{Users: 1000, Sum: sum, SumSq: 9000}, Arm{Users: 100, Sum: 100, SumSq: 300}, true)
+		if !(l.P < 0.001 && l.Upper < 0) {
+			t.Errorf("sum %v: got %+v, want a clear loss", sum, l)
+		}
+	}
+}

@@ -68,9 +68,47 @@ state("an optimization is untrained, trained, decided and ended", async ({ api, 
   await says("today", /To decide\s+Page\s+Better than/);
   await says(path, /Share now/);
   await click("End the test");
-  await says("", /its last training found best/);
+  await click("Train and end the test");
+  await says("", /Ended: better than/, /now get/, /Share now/);
+});
+
+state("ending trains first, or says that the winner is an old one", async ({ page, api, says, click }) => {
+  const o = await api("POST", "v2/optimizations", { name: "Page", model_type: "mab", holdout_percentage: 0, training_data_config: {
+    design_factors: [{ name: "headline", dtype: "str", levels: ["a", "b"] }], reward: { name: "order", type: "bool" }, attribution: { type: "last_touch", conversion_window_hours: 24 },
+  } }), path = `v2/optimizations/${o.id}`;
+  const visits = async (n, winner) => {
+    const events = await times(n, (i) => ({ anonymous_id: winner + i, optimization_id: o.id, variant: { headline: "ab"[i % 2] } }));
+    await api("POST", "v2/ingest/exposures", { events });
+    await api("POST", "v2/ingest/rewards", { events: events.filter((e) => e.variant.headline === winner).map(({ anonymous_id }) => ({ anonymous_id, name: "order" })) });
+  };
+  await visits(10, "a");
+  await api("POST", `v2/models/${o.model_id}/train`, {});
+  await visits(100, "b");
+  await says(`tests/${o.id}`, /Lift not measured\n/);
   await click("End the test");
-  assert.doesNotMatch(await says("", /Ended: better than/), /Share now/);
+  await page.getByLabel("Train first").uncheck();
+  await says("", /which knew 10 visits/);
+  assert.deepEqual(await page.violations(), []);
+  await click("End the test");
+  await says("", /now get headline a, the baseline/, /10 of 110 visits/);
+  await api("PATCH", path, { status: "live" });
+  await page.reload();
+  await click("End the test");
+  await click("Train and end the test");
+  await says("", /now get headline b/);
+  assert.equal((await api("POST", `${path}/serve`, { anonymous_id: "new" })).variant_number, 2);
+});
+
+state("a test ends in a family without a champion", async ({ api, says, click }) => {
+  const [old, other] = await times(2, (i) => api("POST", "v1/algorithm-models", { key: `m${i}`, name: `M${i}`, family: "cards", modelType: "scorecard" }));
+  const e = await api("POST", "v1/experiments", { key: "cards", name: "Cards", status: "active", championModelId: old.id, challengers: [{ modelId: other.id, trafficPct: 50 }] });
+  await says("today", /Nothing\. No alert/);
+  await says(`tests/${e.id}`);
+  await click("End the test");
+  await says("", /requests to the family get an error/);
+  await click("End it all the same");
+  await says("", /Ended with too few/);
+  await says("today", /Critical\s+cards\s+Its test has ended and it has no champion/);
 });
 
 state("money is no percentage, and the verdict follows its interval", async ({ page, api, says }) => {
@@ -80,8 +118,13 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
   Object.assign(json.measured_lift, { lift_percent: 25, se: 10, ci_lower: 5.4, ci_upper: 44.6, p_value: 0.0124 });
   json.days = [-5, 30].map((mean, i) => ({ date: `2026-01-0${2 - i}`, treated: { exposures: 100, conversions: 100 * mean }, holdout: { exposures: 100, conversions: 1000 } }));
   await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
-  assert.doesNotMatch(await says(`tests/${o.id}`, /No difference shown yet/, /−3\.1 to \+53\.1/, /Reward per visit\t/, /Reward per visit by day/, /−5\.00/), /\d{4}(\.\d)?\s%/);
+  assert.doesNotMatch(await says(`tests/${o.id}`, /No difference shown yet/, /−0\.1 to \+56\.5/, /Reward per visit\t/, /Reward per visit by day/, /−5\.00/), /\d{4}(\.\d)?\s%/);
   await says("tests", /No difference shown yet/);
+  Object.assign(json.measured_lift, { lift_percent: 4186, se: 4275, p_value: 0.0002 }); // 30 % against 1 of 143
+  await says(`tests/${o.id}`, /Better than the baseline/);
+  Object.assign(json.measured_lift, { lift_percent: null, se: null, p_value: null, reason: "holdout_not_positive" });
+  await page.reload();
+  await says("", /held out brought nothing/);
   await api("DELETE", `v2/models/${o.model_id}`);
   await says("today", /It serves nothing/);
 });

@@ -3,7 +3,7 @@ import { h } from "preact";
 import { useState } from "preact/hooks";
 import { call, useGet } from "./api";
 import { Interval, Lines, niceMax, Scale } from "./chart";
-import { ago, amount, day, field, list, num, pct } from "./format";
+import { ago, amount, day, field, list, num, pct, plural } from "./format";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
 import { finding, trainsItself } from "./verdict";
 
@@ -18,7 +18,7 @@ export function Optimization({ id }: { id: string }) {
   return (
     <div>
       <p class="back"><a href="#/tests">Tests</a></p>
-      <Answer sub={<span><strong>{o.name}</strong><br />An optimization, {o.status}. {verdict?.text}</span>} actions={<Actions of={o} path={path} />}>{verdict?.answer ?? o.name}</Answer>
+      <Answer sub={<span><strong>{o.name}</strong><br />An optimization, {o.status}. {r && <span class="ink">{served(o, r.variants)}</span>} {verdict?.text}</span>} actions={<Actions of={o} path={path} visited={!!r?.variants.some((v: any) => v.exposures)} />}>{verdict?.answer ?? o.name}</Answer>
       {o.model_status === "failed" && model?.error && <p class="problem">Its last training failed: {model.error}</p>}
       <Panel title="Variants" note={o.summary && r && (best ? `${describe(best.variant)} is best` : context ? "none is surely best for all visitors" : "none is surely best")} of={results}>{(d) => <div>
         <Combinations of={o} variants={d.variants} numeric={numeric} />
@@ -31,7 +31,7 @@ export function Optimization({ id }: { id: string }) {
   );
 }
 
-function Actions({ of: o, path }: { of: any; path: string }) {
+function Actions({ of: o, path, visited }: { of: any; path: string; visited: boolean }) {
   const [asked, setAsked] = useState("");
   const close = () => setAsked(""), training = o.model_status === "training";
   return (
@@ -39,11 +39,36 @@ function Actions({ of: o, path }: { of: any; path: string }) {
       {o.status !== "archived" && o.model_status !== "archived" && <Act needs="editor" kind={o.summary ? "" : "main"} disabled={training} onClick={() => setAsked("train")}>{training ? "In training" : "Train"}</Act>}
       {o.status === "live" && <Act needs="editor" onClick={() => setAsked("end")}>End the test</Act>}
       {asked === "train" && <Dialog title={`Train ${o.name}?`} confirm="Train now" close={close} run={() => train(o.model_id)}><p>It learns from all visitors so far. That changes which variants visitors get.</p></Dialog>}
-      {asked === "end" && <Dialog title={`End ${o.name}?`} confirm="End the test" close={close} run={() => call("PATCH", path, { status: "completed" })}>
-        <p>{o.summary ? "From now on every visitor gets the variant that its last training found best for visitors like them." : "It is not trained, so it knows no winner. If it has had visitors, train it first."}</p>
-      </Dialog>}
+      {asked === "end" && <End of={o} path={path} visited={visited} close={close} />}
     </div>
   );
+}
+
+/** An ended optimization serves the winner of its last training, so that has to know all visitors. */
+function End({ of: o, path, visited, close }: { of: any; path: string; visited: boolean; close: () => void }) {
+  const [wanted, setWanted] = useState<boolean>();
+  const serves = o.model_status !== "archived", trains = serves && (wanted ?? (visited || !!o.summary));
+  const end = async () => {
+    if (trains) await train(o.model_id);
+    await call("PATCH", path, { status: "completed" });
+  };
+  return (
+    <Dialog title={`End ${o.name}?`} confirm={trains ? "Train and end the test" : "End the test"} close={close} run={end}>
+      <p>{!serves ? "Its model is archived, so it serves nothing."
+        : trains ? "It learns from all visitors so far. From then on every visitor gets the variant that is best for visitors like them."
+        : o.summary ? `Every visitor gets the winner of its last training, which knew ${plural(o.summary.exposures, "visit")}. Later visits may show another winner.`
+        : "It is not trained, so it knows no winner. If it has had visitors, train it first. If not, everybody gets the baseline."}</p>
+      {serves && <label class="inline"><input type="checkbox" checked={trains} onChange={(e) => setWanted(e.currentTarget.checked)} /> Train first</label>}
+    </Dialog>
+  );
+}
+
+/** What an ended optimization serves, and on how many visits that rests. */
+function served(o: any, variants: any[]): string {
+  if (o.status !== "completed" || o.model_status === "archived") return "";
+  const winners = variants.filter((v) => v.weight > 0), visits = variants.reduce((n, v) => n + v.exposures, 0);
+  const what = winners.length === 1 ? `Visitors now get ${describe(winners[0].variant)}${winners[0].number === 1 ? ", the baseline" : ""}.` : "Each group of visitors now gets its own winner: see “Share now”.";
+  return what + (o.summary?.exposures < visits ? ` That is from a training on ${num(o.summary.exposures)} of ${plural(visits, "visit")}. Train it to use them all.` : "");
 }
 
 /** A training without the bias of the last one would remove it. */
@@ -71,7 +96,7 @@ const describe = (variant: Record<string, unknown>): string =>
 function Combinations({ of: o, variants: all, numeric }: { of: any; variants: any[]; numeric: boolean }) {
   const variants = [...all].sort((a, b) => b.exposures - a.exposures).slice(0, 100), show = numeric ? amount : pct;
   const max = niceMax(Math.max(...variants.map((v) => v.expected_reward_hi ?? 0), 0.01));
-  const trained = !!o.summary, serves = o.status === "live" && o.model_status !== "archived";
+  const trained = !!o.summary, serves = o.status !== "archived" && o.model_status !== "archived";
   // Weights are what the model gives out. The others are held out, and get the baseline.
   const held = Math.max(0, 1 - all.reduce((sum, v) => sum + v.weight, 0));
   return (
@@ -83,7 +108,7 @@ function Combinations({ of: o, variants: all, numeric }: { of: any; variants: an
           {trained && <th scope="col" class="n">Best with</th>}{serves && <th scope="col" class="n">Share now</th>}
         </tr></thead>
         <tbody>{variants.map((v) => (
-          <tr><th scope="row">{describe(v.variant)} {v.number === 1 && <small>baseline{serves && o.holdout_percentage > 0 && `, with the ${o.holdout_percentage}\u202f% held out`}</small>}</th><td class="n">{num(v.exposures)}</td><td class="n strong">{show(v.rate)}</td>
+          <tr><th scope="row">{describe(v.variant)} {v.number === 1 && <small>baseline{serves && o.status === "live" && o.holdout_percentage > 0 && `, with the ${o.holdout_percentage}\u202f% held out`}</small>}</th><td class="n">{num(v.exposures)}</td><td class="n strong">{show(v.rate)}</td>
             {trained && <td class={numeric ? "n" : "chart"}>
               {!numeric && v.expected_reward_mean != null && <Interval value={v.expected_reward_mean} lower={v.expected_reward_lo} upper={v.expected_reward_hi} max={max} tone={v.prob_best > 0.99 ? "more" : ""} />}
               {v.expected_reward_lo != null && <span class={numeric ? "" : "sr"}>{show(v.expected_reward_lo)} to {show(v.expected_reward_hi)}</span>}

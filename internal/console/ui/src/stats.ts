@@ -17,6 +17,18 @@ export function wilson(positives: number, n: number, z = z95): [number, number] 
   return [Math.max(0, centre - half), Math.min(1, centre + half)];
 }
 
+/** The confidence of a lift that is shown as a result, and its quantile. People look every day: with 0.95,
+ *  a third of the tests without a difference would show one within a month. */
+export const sure = 0.995;
+const zSure = 2.807034;
+
+/** The interval of a lift, in percent. A ratio of few conversions is skewed, so it is that of the logarithm
+ *  (D. Katz et al., Biometrics 34, 1978). Only where gains and losses cancel is it symmetric, as in factorial/lift.go. */
+export function liftRange(lift: number, se: number): [number, number] {
+  const ratio = 100 + lift, factor = Math.exp((zSure * se) / ratio);
+  return se < 1.5 * ratio ? [ratio / factor - 100, ratio * factor - 100] : [lift - zSure * se, lift + zSure * se];
+}
+
 export interface Count { responses: number; positives: number; impressions?: number }
 
 /** What a rate is of: impressions or, where there are fewer of them, answers. */

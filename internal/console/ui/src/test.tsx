@@ -86,6 +86,7 @@ function Decide({ experiment: e, verdict }: { experiment: any; verdict: any }) {
     setError(undefined);
     try { await call("PUT", path, { status }); refresh(); } catch (x) { setError(x as Error); }
   };
+  const noChampion = family.data && !family.data.champion;
   const open = e.status === "active" || e.status === "paused";
   return (
     <div class="actions">
@@ -98,8 +99,12 @@ function Decide({ experiment: e, verdict }: { experiment: any; verdict: any }) {
       {asked === "promote" && <Promote model={{ ...winner, id: winner.modelId, family: e.family }} close={close} done={setUndo} />}
       {undo && <Act needs="admin" onClick={() => setAsked("undo")}>Undo: make {undo.name} the champion again</Act>}
       {asked === "undo" && undo && <Undo before={undo} family={e.family} close={close} done={() => setUndo(undefined)} />}
-      {asked === "pause" && <Dialog title={`Pause ${e.name}?`} confirm="Pause the test" close={close} run={() => call("PUT", path, { status: "paused" })}><p>Until it goes on, everybody gets the champion of <em>{e.family}</em>, and nothing counts for the test.</p></Dialog>}
-      {asked === "end" && <Dialog title={`End ${e.name}?`} confirm="End the test" close={close} run={() => call("PUT", path, { status: "completed" })}><p>From now on everybody gets the champion of <em>{e.family}</em>. The results stay; the test cannot go on.</p></Dialog>}
+      {asked === "pause" && <Dialog title={`Pause ${e.name}?`} confirm="Pause the test" close={close} run={() => call("PUT", path, { status: "paused" })}><p>Until it goes on, everybody gets the champion of the test, and nothing counts for the test.</p></Dialog>}
+      {asked === "end" && <Dialog title={`End ${e.name}?`} confirm={noChampion ? "End it all the same" : "End the test"} danger={noChampion} close={close} run={() => call("PUT", path, { status: "completed" })}>
+        {noChampion ? <p><em>{e.family}</em> has no champion outside this test. After it, requests to the family get an error and no score. An admin should first <a href={`#/models/${winner?.modelId ?? e.championModelId}`}>make a model the champion</a>.</p>
+          : <p>From now on everybody gets {family.data ? <span>{family.data.champion.name}, the champion of <em>{e.family}</em></span> : "the champion of the family, if it has one"}.</p>}
+        <p>The results stay; the test cannot go on.</p>
+      </Dialog>}
     </div>
   );
 }

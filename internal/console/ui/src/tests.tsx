@@ -38,7 +38,7 @@ export function Tests() {
           <table>
             <thead><tr><th scope="col">Test</th><th scope="col">Verdict</th><th scope="col" class="wide">Kind</th><th scope="col">State</th><th scope="col" class="wide">Since</th></tr></thead>
             <tbody>{list.rows.map((r) => (
-              <tr>
+              <tr key={r.id}>
                 <th scope="row"><a href={`#/tests/${r.id}`}>{r.name}</a></th>
                 <td>{r.state === "draft" ? <span class="quiet">not started</span> : verdicts.get(r.id)?.answer ?? "…"}</td>
                 <td class="wide quiet">{r.kind}</td><td class={r.running ? "" : "quiet"}>{r.state}</td><td class="wide quiet"><When at={r.at} /></td>

@@ -177,11 +177,7 @@ function Needs() {
     needs.push({ mark: verdict?.harmful ? "warning" : "decide", title: e.name, text: verdict ? `${verdict.answer}. ${verdict.text}` : "Its planned days are over.", link: `#/tests/${e.id}`, action: "Decide" });
   });
   needs.push(...live.flatMap((o, i) => ofOptimization(o, lifts[i]?.data)), ...(models.data?.data ?? []).flatMap((m: any) => ofModel(m, active)));
-  for (const f of families.data ?? []) {
-    if (!f.champion && f.members.some((m: any) => m.registryStatus === "challenger")) {
-      needs.push({ mark: "warning", title: f.family, text: "The family has challengers and no champion: nobody can ask it for a score.", link: `#/models/${f.members[0].modelId}`, action: "Choose one" });
-    }
-  }
+  needs.push(...(families.data ?? []).flatMap((f) => ofFamily(f, experiments.data ?? [])));
   for (const j of failures(jobs.data?.data ?? [])) {
     needs.push({ mark: "warning", title: "A training failed", text: j.error?.message ?? "The job says no reason.", link: `#/models/${j.modelId}`, action: "See the model" });
   }
@@ -210,6 +206,16 @@ function ofOptimization(o: any, results: any): Need[] {
   const v = finding(o, results), failed = o.model_status === "failed", wrong = v.broken || v.harmful || failed;
   if (!wrong && !v.decided) return [];
   return [{ mark: wrong ? "warning" : "decide", title: o.name, text: `${failed ? "Its last training failed. " : ""}${v.answer}. ${v.text}`, link: `#/tests/${o.id}`, action: v.decided ? "Decide" : "See the test" }];
+}
+
+/** A family without a champion answers only while it has an open test. */
+function ofFamily(f: any, experiments: any[]): Need[] {
+  const tests = experiments.filter((e) => e.family === f.family && e.startedAt), members: any[] = f.members.filter((m: any) => m.registryStatus !== "archived");
+  if (f.champion || !members.length || tests.some((e) => e.status === "active" || e.status === "paused")) return [];
+  const need = { title: f.family, action: "Choose one" };
+  if (tests.length) return [{ ...need, mark: "critical", link: "#/models", text: "Its test has ended and it has no champion: requests to the family get an error and no score." }];
+  const challenger = members.find((m) => m.registryStatus === "challenger");
+  return challenger ? [{ ...need, mark: "warning", link: `#/models/${challenger.modelId}`, text: "The family has challengers and no champion: nobody can ask it for a score." }] : [];
 }
 
 /** A model that is asked for scores and gives none. No alert says so. */

@@ -2,6 +2,7 @@
 // looks, so a verdict does not flicker and may be acted on at any time.
 import { useGet } from "./api";
 import { days, list, num, pct, plural, points, signed } from "./format";
+import { liftRange, sure } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
 
@@ -22,7 +23,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (r.srm.warning) {
     return { answer: "This test cannot be trusted", text: "Customers are not divided as planned, so its groups cannot be compared. Look for requests that skip the test, then start a new one.", decided: false, broken: true };
   }
-  if (r.mixedSplits) return { answer: "This test cannot be trusted", text: "It has counted over several splits. Change the split or start a new test.", decided: false, broken: !over };
+  if (r.mixedSplits) return { answer: "This test cannot be trusted", text: "It has counted over several splits. Start a new test with “praetor experiments create”.", decided: false, broken: !over };
   const name = (v: any): string => names.get(v.modelId) ?? v.variant;
   const are = (vs: any[]): string => `${list(vs.map(name))} ${vs.length > 1 ? "are" : "is"}`;
   const [won, ...also] = challengers.filter((v: any) => v.anytime.conclusive && v.anytime.lower > 0).sort((a: any, b: any) => b.rate - a.rate);
@@ -39,7 +40,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
     return {
       answer: `${are(lost)} worse than the champion`, decided: false, harmful: true,
       text: `${list(lost.map((v: any) => pct(v.rate)))} accepted against the champion's ${pct(champion?.rate)}: more than chance explains. ${are(challengers.filter((v: any) => !lost.includes(v)))} not decided.` +
-        (over ? "" : " End the test, or take what is worse out of the split; then the counts start again."),
+        (over ? "" : " End the test. To go on with the others, start a new one with “praetor experiments create”."),
     };
   }
   if (r.answers?.warning) {
@@ -59,10 +60,6 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   return { answer: "No difference shown, though its time is up", text: `After ${e.promoteAfterDays} days chance still explains the difference. Keep the champion, or let it run on.`, decided: false };
 }
 
-/** The confidence of a lift that is shown as a result, and its quantile. People look every day: with 0.95,
- *  a third of the tests without a difference would show one within a month. */
-const sure = 0.995, zSure = 2.807034;
-
 /** Of how many tests of a kind a list reads the results. */
 export const mostResults = 20;
 
@@ -72,8 +69,8 @@ export const trainsItself = (o: any): boolean => !!(o.auto_train?.every_observat
 export function finding(o: any, results?: any): Conclusion {
   const live = o.status === "live", ended = o.status === "archived" ? "Archived" : "Ended", m = results?.measured_lift;
   const lift = m ? m.lift_percent : o.summary?.lift, tested = (m ? m.p_value : o.summary?.confidence) != null;
-  const decided = tested && (m ? Math.abs(lift) > zSure * m.se : o.summary.confidence >= sure), harmful = decided && lift < 0;
-  const shown = (decided ? `${harmful ? "worse" : "better"} than the baseline by ${Math.abs(lift).toFixed(1)}\u202f%` : (tested ? "no difference shown" : "lift not measured") + (live ? " yet" : "")) + (m ? "" : ", at its last training");
+  const decided = tested && (m ? liftRange(lift, m.se).every((end) => end * lift > 0) : o.summary.confidence >= sure), harmful = decided && lift < 0;
+  const shown = (decided ? `${harmful ? "worse" : "better"} than the baseline by ${Math.abs(lift).toFixed(1)}\u202f%` : (tested ? "no difference shown" : "lift not measured") + (live && o.holdout_percentage ? " yet" : "")) + (m ? "" : ", at its last training");
   const text = m ? measured(o, m) : "";
   if (o.model_status === "archived" && o.status !== "archived") return { answer: "It serves nothing: its model is archived", text: "Requests get an error until it has a new model.", decided: false, broken: live };
   if (!o.summary && o.model_status !== "archived") {
@@ -83,14 +80,16 @@ export function finding(o: any, results?: any): Conclusion {
       text: `Visitors get variants at random until it is trained. It ${trainsItself(o) ? "will" : "does not"} train by itself. ${text}`,
     };
   }
-  return { answer: live ? shown[0].toUpperCase() + shown.slice(1) : `${ended}: ${shown}`, text, decided, harmful };
+  return { answer: live ? shown[0].toUpperCase() + shown.slice(1) : `${ended}: ${shown}${decided && m ? " while it ran" : ""}`, text, decided, harmful };
 }
 
 /** The interval that the verdict follows, or why there is none. */
 function measured(o: any, m: any): string {
   const from = `${plural(m.treated_users, "visitor")} and ${num(m.holdout_users)} held out`;
-  if (m.p_value != null) return `Against the baseline: ${signed(m.lift_percent - zSure * m.se, 1)} to ${signed(m.lift_percent + zSure * m.se, 1)}\u202f% (99.5\u202f% sure), from ${from}.`;
+  if (m.p_value != null) return `Against the baseline: ${liftRange(m.lift_percent, m.se).map((end) => signed(end, 1)).join(" to ")}\u202f% (99.5\u202f% sure), from ${from}.`;
   if (!o.holdout_percentage) return "Nobody is held out, so no lift can be measured.";
+  if (m.reason === "holdout_not_comparable") return `Its ${from} cannot be compared: too few were held out while the others came. Imported visits can cause that.`;
   if (Math.min(m.treated_users, m.holdout_users) < 100) return `A lift needs 100 visitors on each side; it has ${from}.`;
-  return `Its ${from} cannot be compared: a side brought 0 or less, or too few were held out.`;
+  if (m.reason === "holdout_not_positive") return `The ${num(m.holdout_users)} held out brought nothing, or a loss, so there is no lift in percent. Compare the variants.`;
+  return `Its ${from} cannot be compared: too few came at the same time, or their rewards do not vary.`;
 }

@@ -1,0 +1,51 @@
+// The interval that the verdict of an optimization follows, against simulated truth.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { generator } from "./node.js";
+
+const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
+execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
+const { liftRange } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+rmSync(out, { recursive: true });
+
+/** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
+function verdicts(days, rates, amount = () => 1) {
+  const random = generator(3), said = { worse: 0, better: 0 };
+  for (let run = 0; run < 2000; run++) {
+    const sides = [900, 100].map((daily, i) => ({ daily, rate: rates[i], sum: 0, squares: 0 }));
+    for (let day = 1; day <= days; day++) {
+      const [[m, vm], [h, vh]] = sides.map((s) => {
+        const gap = () => 1 + Math.floor(Math.log(1 - random()) / Math.log(1 - s.rate)), n = day * s.daily; // to the next who converts
+        for (let i = gap(); i <= s.daily; i += gap()) { const x = amount(random); s.sum += x; s.squares += x * x; }
+        return [s.sum / n, (s.squares / n - (s.sum / n) ** 2) / n];
+      });
+      if (!m || !h) continue; // the API has no p
+      const [lower, upper] = liftRange(100 * (m / h - 1), 100 * Math.sqrt(vm / h ** 2 + (m * m * vh) / h ** 4));
+      if (lower > 0 || upper < 0) { said[lower > 0 ? "better" : "worse"]++; break; }
+    }
+  }
+  return { worse: said.worse / 20, better: said.better / 20 };
+}
+
+const money = (random) => -50 * Math.log(1 - random());
+for (const [rate, most, amount] of [[0.007, 5], [0.02, 5], [0.05, 5], [0.05, 8, money]]) {
+  test(`equal sides at ${rate}${amount ? " with amounts" : ""} seldom differ in 14 daily looks`, (t) => {
+    const got = verdicts(14, [rate, rate], amount);
+    t.diagnostic(JSON.stringify(got));
+    assert.ok(got.worse + got.better <= most);
+  });
+}
+
+test("30 % against 0.7 % is found in a week", (t) => {
+  const got = verdicts(7, [0.3, 0.007]);
+  t.diagnostic(JSON.stringify(got));
+  assert.ok(got.better > 98);
+});
+
+test("a loss of everything is worse", () => {
+  for (const lift of [-120, -100, -99.9]) assert.ok(liftRange(lift, 10)[1] < 0);
+});

@@ -68,7 +68,7 @@ function served(o: any, variants: any[]): string {
   if (o.status !== "completed" || o.model_status === "archived") return "";
   const winners = variants.filter((v) => v.weight > 0), visits = variants.reduce((n, v) => n + v.exposures, 0);
   const what = winners.length === 1 ? `Visitors now get ${describe(winners[0].variant)}${winners[0].number === 1 ? ", the baseline" : ""}.` : "Each group of visitors now gets its own winner: see “Share now”.";
-  return what + (o.summary?.exposures < visits ? ` That is from a training on ${num(o.summary.exposures)} of ${plural(visits, "visit")}. Train it to use them all.` : "");
+  return what + (o.summary?.exposures < visits ? ` That is from a training on ${num(o.summary.exposures)} of ${plural(visits, "visit")}.` : "");
 }
 
 /** A training without the bias of the last one would remove it. */

@@ -97,7 +97,7 @@ func TestRestoreCarriesOutMissedErasures(t *testing.T) {
 	log.Close()
 
 	for id, want := range map[string]bool{"goes": false, "stays": true, "stays-later": true} {
-		if _, got := waiting.Find(1, "t1", id, ""); got != want {
+		if got := waiting.Seek(1, "t1", &pending.Question{ID: id}).ID != ""; got != want {
 			t.Errorf("decision %q is pending: %v, want %v", id, got, want)
 		}
 	}

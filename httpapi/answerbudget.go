@@ -29,12 +29,19 @@ func (r *reservation) Close() error {
 	return nil
 }
 
-// receiver is whose share a request uses. A sandbox uses that of the tenant that made it.
+// owner is the tenant whose shares a request uses. A sandbox uses those of the tenant that made it.
+func (rq *request) owner() string {
+	id := rq.tenant()
+	if id == "" {
+		return ""
+	}
+	return cmp.Or(rq.server.gate.SandboxOf(id), id)
+}
+
+// receiver is the request's owner and key.
 func (rq *request) receiver() sender {
 	p := rq.principal
-	if p.TenantID != "" {
-		p.TenantID = cmp.Or(rq.server.gate.SandboxOf(p.TenantID), p.TenantID)
-	}
+	p.TenantID = rq.owner()
 	return senderOf(&p)
 }
 

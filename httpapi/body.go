@@ -10,7 +10,6 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/praetor-engine/praetor/internal/decision"
-	"github.com/praetor-engine/praetor/internal/engine/core"
 )
 
 // The media types that are read and written.
@@ -60,7 +59,7 @@ func (b *bodyReader) Read(p []byte) (int, error) {
 }
 
 // readAll appends the whole body to dst, which is at most most bytes.
-func (b *bodyReader) readAll(dst []byte, most int, from *core.Principal) ([]byte, error) {
+func (b *bodyReader) readAll(dst []byte, most int, from func() sender) ([]byte, error) {
 	if b.length > most {
 		return dst, errTooLarge(most)
 	}
@@ -74,7 +73,7 @@ func (b *bodyReader) readAll(dst []byte, most int, from *core.Principal) ([]byte
 			return dst, errTooLarge(most)
 		}
 		if len(dst) > firstRead && cap(dst) > b.taken {
-			b.from = senderOf(from)
+			b.from = from()
 			if !b.budget.take(b.from, int64(b.taken), int64(cap(dst)-b.taken)) {
 				return dst, errBodyMemory
 			}

@@ -266,6 +266,9 @@ func TestStreamsAreBounded(t *testing.T) {
 	if e := a.must(429, get, "/api/v1/events", a.editor, "").failure(t); !strings.Contains(e.Message, "a tenant may have") {
 		t.Errorf("got %+v", e)
 	}
+	var sandbox struct{ Key string }
+	a.must(201, post, "/api/v1/sandboxes", a.editor, "").into(t, &sandbox)
+	a.must(429, get, "/api/v1/events", sandbox.Key, "")
 	theirs := a.stream("", a.stranger)
 	a.streams.mu.Lock()
 	a.streams.most = 2

@@ -178,13 +178,13 @@ func (rq *request) eventQuery() (q eventQuery, err error) {
 }
 
 func (s *Server) streamEvents(rq *request, q eventQuery) error {
-	tenant := rq.tenant()
-	if err := s.streams.admit(tenant); err != nil {
+	tenant, owner := rq.tenant(), rq.owner()
+	if err := s.streams.admit(owner); err != nil {
 		return err
 	}
 	s.metrics.streams.Inc()
 	rq.contentType = mediaEvents
-	x := &eventStream{rq: rq, tenant: tenant, filter: q.filter, at: q.after, listener: s.engine.Notifications.Listen(tenant), beat: time.NewTimer(s.streams.heartbeat)}
+	x := &eventStream{rq: rq, tenant: tenant, owner: owner, filter: q.filter, at: q.after, listener: s.engine.Notifications.Listen(tenant), beat: time.NewTimer(s.streams.heartbeat)}
 	x.out = append(rq.out[:0], fmt.Sprintf("retry: %d\n", reconnectAfter.Milliseconds())...)
 	if q.beyond {
 		view := s.engine.Notifications.Events(tenant)
@@ -202,6 +202,7 @@ func (s *Server) streamEvents(rq *request, q eventQuery) error {
 type eventStream struct {
 	rq       *request
 	tenant   string
+	owner    string // whose share it uses
 	filter   event.Filter
 	at       event.ID
 	listener *notifications.Listener
@@ -312,7 +313,7 @@ func (x *eventStream) Close() error {
 	x.rq = nil
 	x.listener.Close()
 	x.beat.Stop()
-	rq.server.streams.release(x.tenant)
+	rq.server.streams.release(x.owner)
 	rq.server.metrics.streams.Dec()
 	rq.release()
 	return nil

@@ -151,7 +151,7 @@ func (rq *request) admit(ctx *fasthttp.RequestCtx) error {
 	if t := rq.route.bodyTime; t > 0 {
 		extend(rq.conn, t, t+rq.server.cfg.WriteTimeout)
 	}
-	rq.buffer, err = rq.stream.readAll(rq.buffer[:0], most, &rq.principal)
+	rq.buffer, err = rq.stream.readAll(rq.buffer[:0], most, rq.receiver)
 	rq.body = rq.buffer
 	return err
 }
@@ -165,7 +165,7 @@ func (rq *request) limitRate(h *fasthttp.ResponseHeader) error {
 	if rq.keyless && rq.tenant() == "" {
 		return nil // the body decides; see limitPublic
 	}
-	who := rq.tenant()
+	who := rq.owner()
 	if rq.keyless {
 		who = publicWindow + rq.about
 	}

@@ -308,6 +308,9 @@ func TestRateLimit(t *testing.T) {
 	if r.status != 429 || r.header.Get("Retry-After") != "60" || r.failure(t).Code != "RATE_LIMITED" {
 		t.Errorf("got %d, Retry-After %q", r.status, r.header.Get("Retry-After"))
 	}
+	if r := ts.do(get, "/items", "viewer@sandbox-of-t1", ""); r.status != 429 {
+		t.Errorf("its sandbox: got %d", r.status)
+	}
 	if r := ts.do(get, "/items", "viewer@t2", ""); r.status != 200 {
 		t.Errorf("another tenant: got %d", r.status)
 	}

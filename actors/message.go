@@ -19,6 +19,7 @@ type Observe struct {
 	Outcomes []decision.Outcome
 	Since    int64 // when the model's state began anew, Unix milliseconds
 	Trained  bool  // it began with a training
+	Bounded  bool  // the log has command.LevelBounded
 	Pending  *Pending
 }
 
@@ -40,6 +41,7 @@ type Install struct {
 	Pending *Pending
 	// TrainedAt is when a training gave the state, Unix milliseconds; 0: none did.
 	TrainedAt int64
+	Bounded   bool // as in Observe, for Since
 }
 
 // Configure changes the configuration, and the state too when JSON is not nil;

@@ -90,6 +90,7 @@ func (a *modelActor) count(o *decision.Outcome) {
 func (a *modelActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *Observe:
+		a.bound(msg.Bounded)
 		a.write(msg.Index, msg.Pending, func() error { a.observe(msg.Outcomes, msg.Since, msg.Trained); return nil })
 	case *Install:
 		a.lift()
@@ -247,6 +248,13 @@ func (a *modelActor) observe(outcomes []decision.Outcome, since int64, trained b
 	}
 }
 
+// bound sets whether the learner applies the bounds that older builds do not have.
+func (a *modelActor) bound(bounded bool) {
+	if l, ok := a.learner.(interface{ SetBounded(bool) }); ok {
+		l.SetBounded(bounded)
+	}
+}
+
 // wasOpen reports whether an outcome's decision was open when a training ended. The training left
 // out such decisions with what was known of them, the successes. What comes later is mostly
 // silence, and would make the model expect too little.
@@ -311,6 +319,7 @@ func (a *modelActor) install(msg *Install) error {
 	if msg.Since == nil || !a.typ.Learns(a.spec) {
 		return nil
 	}
+	a.bound(msg.Bounded)
 	return msg.Since.Each(func(o *decision.Outcome) {
 		if msg.TrainedAt == 0 || !a.wasOpen(o, msg.TrainedAt) {
 			a.relearn(o)

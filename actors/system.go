@@ -117,6 +117,16 @@ func (s *System) Spawn(b Initial) *Model {
 // Published returns what the actor last published: one atomic load.
 func (m *Model) Published() *Published { return m.published.Load() }
 
+// Crosses returns how many attributes of offers, columns and pairs of fields the model crosses.
+func (m *Model) Crosses() (traits, columns, pairs int) {
+	if p := m.Published(); p != nil {
+		if v, ok := p.View.(interface{ Crosses() (int, int, int) }); ok {
+			return v.Crosses()
+		}
+	}
+	return 0, 0, 0
+}
+
 // Send sends a write: an Observe, Install, Configure, Reset or Adapt.
 // It counts the mailbox in the message's Pending.
 func (m *Model) Send(message any) {

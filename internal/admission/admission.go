@@ -38,6 +38,7 @@ const (
 // Shares has what every tenant has under way, by id.
 type Shares struct {
 	tenants sync.Map
+	wide    Share // of all tenants, see Enter
 
 	latest   string       // tenant with a write; the apply goroutine's
 	latestAt time.Time    // the same
@@ -113,23 +114,55 @@ func (s *Share) Portion(families int, updates int64) int {
 	return int(max(updates/s.learners(families)-viewUpdates, viewUpdates))
 }
 
-// Enter waits for room for so many outcomes, where a command may cost so many updates;
-// leave gives it back.
-func (s *Share) Enter(ctx context.Context, outcomes, families int, updates int64) (cost int64, err error) {
+// Place is the room that a command has until it leaves.
+type Place struct {
+	Waited       bool
+	tenant, wide *Share
+	cost         int64
+}
+
+// Weights returns how many weights the place has room for.
+func (p Place) Weights() int64 { return p.cost * UpdateWeights }
+
+// Leave gives the room back.
+func (p Place) Leave() {
+	if p.wide != nil {
+		p.wide.leave(p.cost)
+	}
+	p.tenant.leave(p.cost)
+}
+
+// Enter waits for room for so many outcomes with so many weights, where a command may cost so
+// many updates. An outcome that costs more by itself also takes turns with those of other
+// tenants: one log entry has the commands of many.
+func (s *Shares) Enter(ctx context.Context, of *Share, outcomes, families int, weights, updates int64) (p Place, err error) {
 	limit := commandsUnderWay * updates
-	cost = min(int64(outcomes+viewUpdates)*s.learners(families), limit)
+	p.tenant, p.cost = of, min(max(int64(outcomes+viewUpdates)*of.learners(families), weights/UpdateWeights), limit)
+	if p.Waited, err = of.enter(ctx, p.cost, limit); err != nil || weights <= updates*UpdateWeights {
+		return p, err
+	}
+	if _, err = s.wide.enter(ctx, p.cost, limit); err != nil {
+		p.Leave()
+		return Place{}, err
+	}
+	p.wide = &s.wide
+	return p, nil
+}
+
+// enter waits until cost fits below limit; leave gives it back.
+func (s *Share) enter(ctx context.Context, cost, limit int64) (waited bool, err error) {
 	s.mu.Lock()
 	if len(s.waiting) == 0 && s.used+cost <= limit {
 		s.used += cost
 		s.mu.Unlock()
-		return cost, nil
+		return false, nil
 	}
 	t := &turn{cost: cost, limit: limit, ready: make(chan struct{})}
 	s.waiting = append(s.waiting, t)
 	s.mu.Unlock()
 	select {
 	case <-t.ready:
-		return cost, nil
+		return true, nil
 	case <-ctx.Done():
 	}
 	s.mu.Lock()
@@ -146,11 +179,11 @@ func (s *Share) Enter(ctx context.Context, outcomes, families int, updates int64
 		}
 	}
 	s.next()
-	return 0, &decision.Error{Kind: decision.KindUnavailable, Op: "engine.Respond", Reason: "tenant_share", Err: ctx.Err(),
+	return true, &decision.Error{Kind: decision.KindUnavailable, Op: "engine.Respond", Reason: "tenant_share", Err: ctx.Err(),
 		Msg: "the outcomes of this tenant under way take its whole share of the log; nothing was written: try again later, or let fewer models learn"}
 }
 
-func (s *Share) Leave(cost int64) {
+func (s *Share) leave(cost int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.used -= cost

@@ -15,17 +15,18 @@ func TestShare(t *testing.T) {
 	const whole = CommandUpdates - viewUpdates // outcomes of a command
 	s.SetLearners(1, 1)
 	ctx := t.Context()
-	var costs []int64
+	var shares Shares
+	var places []Place
 	for range commandsUnderWay {
-		cost, err := s.Enter(ctx, whole, 1, CommandUpdates)
-		if err != nil || cost != CommandUpdates {
-			t.Fatalf("enter() = %d, %v", cost, err)
+		p, err := shares.Enter(ctx, s, whole, 1, 0, CommandUpdates)
+		if err != nil || p.cost != CommandUpdates {
+			t.Fatalf("enter() = %d, %v", p.cost, err)
 		}
-		costs = append(costs, cost)
+		places = append(places, p)
 	}
 	short, cancel := context.WithCancel(ctx)
 	gaveUp := make(chan error)
-	go func() { _, err := s.Enter(short, whole, 1, CommandUpdates); gaveUp <- err }()
+	go func() { _, err := shares.Enter(short, s, whole, 1, 0, CommandUpdates); gaveUp <- err }()
 	waits := func(n int) {
 		t.Helper()
 		until(t, ctx, func() bool { s.mu.Lock(); defer s.mu.Unlock(); return len(s.waiting) == n })
@@ -34,7 +35,7 @@ func TestShare(t *testing.T) {
 	order := make(chan int)
 	for i := range 2 {
 		go func() {
-			if _, err := s.Enter(ctx, whole*(1+i*100), 1, CommandUpdates); err != nil { // the second needs all of it
+			if _, err := shares.Enter(ctx, s, whole*(1+i*100), 1, 0, CommandUpdates); err != nil { // the second needs all of it
 				t.Error(err)
 			}
 			order <- i
@@ -46,12 +47,12 @@ func TestShare(t *testing.T) {
 	if err := <-gaveUp; !errors.As(err, &e) || e.Kind != decision.KindUnavailable || e.Reason != "tenant_share" {
 		t.Errorf("got %v of who gave up, want unavailable, tenant_share", err)
 	}
-	s.Leave(costs[0])
+	places[0].Leave()
 	if got := <-order; got != 0 {
 		t.Errorf("got %d first, want the one that waited longest", got)
 	}
-	for _, c := range costs {
-		s.Leave(c)
+	for _, p := range places {
+		p.Leave()
 	}
 	if got := <-order; got != 1 || s.used != commandsUnderWay*CommandUpdates {
 		t.Errorf("got %d with %d updates under way, want the other one with the whole share", got, s.used)
@@ -96,5 +97,36 @@ func TestPortionsGoByTheFamiliesConcerned(t *testing.T) {
 		if got := s.Portion(families, CommandUpdates); got != want {
 			t.Errorf("%d families: got portions of %d, want %d", families, got, want)
 		}
+	}
+}
+
+func TestWideOutcomesOfAllTenantsTakeTurns(t *testing.T) {
+	var s Shares
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // nobody waits
+	enter := func(tenant string, weights int64, want bool) Place {
+		t.Helper()
+		p, err := s.Enter(ctx, s.Of(tenant), 1, 1, weights, CommandUpdates)
+		if (err == nil) != want {
+			t.Fatalf("%s: got %v, want room: %t", tenant, err, want)
+		}
+		return p
+	}
+	first := enter("a", MaxWeights, true)
+	enter("b", MaxWeights, false)
+	enter("c", 1000, true)
+	first.Leave()
+	enter("b", MaxWeights, true)
+}
+
+func TestCrossedSetsCostTheirProduct(t *testing.T) {
+	var o decision.Outcome
+	for i := range 500 {
+		o.Attributes = append(o.Attributes, decision.Field{Name: []string{"a", "b"}[i/300], Kind: decision.Member})
+	}
+	var m Meter
+	m.Add(&o)
+	if got, want := m.Weights(0, 0, 7), int64(fieldWeights*(500+7*300*200)); got != want {
+		t.Errorf("got %d weights, want %d", got, want)
 	}
 }

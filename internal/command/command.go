@@ -100,6 +100,9 @@ const Level = 9
 // LevelUncount is the level from which the interactions of an erased customer are not counted.
 const LevelUncount = 7
 
+// LevelBounded is the level from which all weights of a contextual bandit are bounded.
+const LevelBounded = 9
+
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
 const LevelMoves = 9

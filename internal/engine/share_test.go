@@ -55,3 +55,37 @@ func TestTenantsShareTheLog(t *testing.T) {
 		t.Errorf("got %d interactions, want %d", got, want)
 	}
 }
+
+// The first request of a tenant counts too, and so does the width that models have already.
+func TestWideOutcomesGoInSmallPortions(t *testing.T) {
+	n := fresh(t)
+	outcomes := func(count, width int) []machine.OutcomeInput {
+		var row decision.Row
+		for i := range width {
+			row = append(row, decision.Field{Name: fmt.Sprintf("a%03d", i), Kind: decision.Text, Text: "v"})
+		}
+		all := make([]machine.OutcomeInput, count)
+		for i := range all {
+			all[i].Outcome = decision.Outcome{CustomerID: "c", OfferID: "o", Type: "accept", Attributes: row, OfferAttributes: row}
+		}
+		return all
+	}
+	for i := range 5 {
+		n.model(fmt.Sprint("m", i), decision.ContextualBandit)
+	}
+	mixed := append(outcomes(1, 500), outcomes(1, 2)...)
+	results, _, err := n.Outcomes.Respond(n.ctx, n.w(), now(), mixed, nil)
+	if err != nil || decision.KindOf(results[0].Err) != decision.KindTooLarge || results[1].Err != nil {
+		t.Fatalf("got %+v, %v, want only the first refused", results, err)
+	}
+	for _, c := range []struct{ count, width, entries int }{{1000, 5, 1}, {3, 200, 3}, {30, 0, 2}} {
+		results, _, err := n.Outcomes.Respond(n.ctx, n.w(), now(), outcomes(c.count, c.width), nil)
+		entries := map[uint64]bool{}
+		for _, r := range results {
+			entries[r.ID.Index] = true
+		}
+		if err != nil || entries[0] || len(entries) != c.entries {
+			t.Errorf("%+v: got the entries %v, %v", c, entries, err)
+		}
+	}
+}

@@ -22,6 +22,7 @@ import (
 // immutable and replaced whole when a key or a tenant comes or goes, so looking
 // up takes no lock; what changes often hangs behind a pointer of the entry.
 type Directory struct {
+	Readers    modelconfig.Readers
 	principals atomic.Pointer[map[catalogue.KeyHash]*catalogue.Principal]
 	pepper     atomic.Pointer[catalogue.Pepper]
 	foreign    atomic.Pointer[map[string]*catalogue.Pepper] // of tenants that came from another cluster
@@ -71,7 +72,9 @@ func (mr *Model) replace(rec *catalogue.ModelRecord) {
 func (mr *Model) set(rec *catalogue.ModelRecord, spec *learn.Spec, counts *evidence.Config) {
 	mr.replace(rec)
 	mr.directory.silent.Count(mr.TenantID, mr.spec, -1)
+	mr.directory.Readers.Count(mr.TenantID, mr.ID, mr.spec, -1)
 	mr.directory.silent.Count(mr.TenantID, spec, 1)
+	mr.directory.Readers.Count(mr.TenantID, mr.ID, spec, 1)
 	mr.spec = spec
 	_, known := types.Of(spec.Type)
 	mr.learns = known && (counts.Learns || counts.Mode != evidence.Off)

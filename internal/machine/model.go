@@ -94,6 +94,7 @@ func (m *Machine) retire(ctx *entryContext, t *tenantRuntime, id string) {
 	m.Directory.Models().remove(id)
 	m.Directory.changes.Add(1)
 	m.Directory.silent.Count(t.ID, mr.spec, -1)
+	m.Directory.Readers.Count(t.ID, mr.ID, mr.spec, -1)
 	for _, s := range m.Monitor.Drop(t.ID, id, ctx.at) {
 		ctx.alerts = append(ctx.alerts, closedAlert(s))
 	}
@@ -181,7 +182,7 @@ func applyInstallTraining(m *Machine, ctx *entryContext, tenant string, c comman
 	} else {
 		ctx.batch.PutState(t.Ordinal, c.ID, rec.Version, c.State)
 		mr.Actor.Send(&actors.Install{
-			Index: ctx.index, State: c.State, Since: m.since(ctx, t, c.Through), TrainedAt: int64(ctx.at), Pending: ctx.pending,
+			Index: ctx.index, State: c.State, Since: m.since(ctx, t, c.Through), TrainedAt: int64(ctx.at), Bounded: m.bounded(), Pending: ctx.pending,
 		})
 	}
 	m.dropOldVersions(ctx, t, old, rec)
@@ -309,3 +310,5 @@ func fieldsSet(f *catalogue.ModelFields) (names []string) {
 func restoreDetails(c, _ any) any {
 	return event.RestoreDetails{Version: c.(command.RestoreVersion).Version}
 }
+
+func (m *Machine) bounded() bool { return m.Catalogue.Settings().Level >= command.LevelBounded }

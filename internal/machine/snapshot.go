@@ -178,6 +178,7 @@ func (m *Machine) stopActors() {
 	for _, t := range m.tenants {
 		for _, mr := range t.models {
 			m.Directory.silent.Count(t.ID, mr.spec, -1)
+			m.Directory.Readers.Count(t.ID, mr.ID, mr.spec, -1)
 			mr.Actor.Stop(pending)
 		}
 	}

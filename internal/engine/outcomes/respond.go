@@ -84,60 +84,6 @@ func (s *Outcomes) Backlog(tenant string) *admission.Backlog {
 	return &s.Machine.Shares.Of(tenant).Backlog
 }
 
-// record proposes the outcomes that have no error, in portions that other tenants need
-// not wait long for. Once some are recorded, what goes wrong is the error of the rest.
-func (s *Outcomes) record(ctx context.Context, w *core.Write, outcomes []machine.OutcomeInput, checked []machine.OutcomeResult, valid int) ([]machine.OutcomeResult, core.Receipt, error) {
-	share, families := s.Machine.Shares.Of(w.Principal.TenantID), familiesOf(outcomes)
-	if valid <= share.Portion(families, s.Machine.Shares.Updates()) {
-		return s.proposePortion(ctx, w, share, outcomes, checked, valid)
-	}
-	results := make([]machine.OutcomeResult, 0, valid)
-	var receipt core.Receipt
-	for from := 0; len(results) < valid; {
-		to, n, portion := from, 0, share.Portion(families, s.Machine.Shares.Updates()) // another tenant may have come
-		for ; to < len(outcomes) && n < portion; to++ {
-			if checked[to].Err == nil {
-				n++
-			}
-		}
-		recorded, r, err := s.proposePortion(ctx, w, share, outcomes[from:to], checked[from:to], n)
-		if err != nil && len(results) == 0 {
-			return nil, r, err
-		}
-		if err != nil {
-			for len(results) < valid {
-				results = append(results, machine.OutcomeResult{Err: err})
-			}
-			return results, receipt, nil
-		}
-		results, receipt, from = append(results, recorded...), r, to
-	}
-	return results, receipt, nil
-}
-
-// familiesOf returns how many families the outcomes concern at most.
-func familiesOf(outcomes []machine.OutcomeInput) (n int) {
-	for i := range outcomes {
-		switch {
-		case outcomes[i].Family == "":
-			return admission.AllFamilies
-		case i == 0 || outcomes[i].Family != outcomes[i-1].Family:
-			n++
-		}
-	}
-	return n
-}
-
-// proposePortion proposes outcomes when the tenant's share has room for them.
-func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, share *admission.Share, outcomes []machine.OutcomeInput, checked []machine.OutcomeResult, valid int) ([]machine.OutcomeResult, core.Receipt, error) {
-	cost, err := share.Enter(ctx, valid, familiesOf(outcomes), s.Machine.Shares.Updates())
-	if err != nil {
-		return nil, core.Receipt{}, err
-	}
-	defer share.Leave(cost)
-	return s.proposeOutcomes(ctx, w, outcomes, checked, valid)
-}
-
 // proposeOutcomes proposes the outcomes that have no error as one command.
 func (s *Outcomes) proposeOutcomes(ctx context.Context, w *core.Write, outcomes []machine.OutcomeInput, checked []machine.OutcomeResult, valid int) ([]machine.OutcomeResult, core.Receipt, error) {
 	h := w.Header(command.KindRecord)

@@ -101,13 +101,19 @@ func (s *Outcomes) proposeNoResponses(ctx context.Context, silent []pending.Matc
 			s.Log.Warn().Err(err).Str("tenant", id).Int("decisions", len(places)).Msg("the silence of very large decisions is not recorded")
 			continue
 		}
+		var refusal error
 		for k, i := range places {
 			if errs[i] = err; err == nil {
 				errs[i] = results[k].Err
 			}
 			if kind := decision.KindOf(errs[i]); kind == decision.KindNotFound || kind == decision.KindBadRequest {
 				errs[i] = nil // the tenant is gone, or the log refused it
+			} else if kind == decision.KindTooLarge {
+				refusal, errs[i] = errs[i], nil
 			}
+		}
+		if refusal != nil && !outcomes[0].Provisional {
+			s.Log.Warn().Err(refusal).Str("tenant", id).Msg("the silence of very wide decisions is not recorded")
 		}
 	}
 	return errs

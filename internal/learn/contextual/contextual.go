@@ -63,6 +63,7 @@ type Learner struct {
 	view           *view
 	grown          bool // the encoders or the prior changed since the last Publish
 	learned        bool // since the last Publish
+	unbounded      bool // see SetBounded
 
 	// Memory of Observe.
 	features, offerTraits []feature
@@ -83,8 +84,8 @@ const (
 	startVariance = 1.5
 )
 
-// maxWeights bounds the weights of all offers' own rows, and with them the memory:
-// about 40 bytes each.
+// maxWeights bounds the weights of all offers' own rows, and those of the traits' rows, and with
+// them the memory: about 40 bytes each.
 const maxWeights = 4 << 20
 
 // maxWeight bounds the weight of an outcome, so that one never erases all others.
@@ -201,13 +202,16 @@ func (l *Learner) Unlearn(ex *learn.Example) {
 // encode fills features and parts with what the outcome is about, which may add
 // columns and rows.
 func (l *Learner) encode(ex *learn.Example) {
-	grown := l.customer.grow(ex.Row, l.uses)
+	grown := l.customer.grow(ex.Row, l.uses, l.room(&l.traits))
+	for !l.unbounded && l.offers.Len() > l.mostOffers() { // their rows became longer
+		l.evict()
+	}
 	l.grown = l.customer.observe(ex.Row) || l.grown
 	c := l.offer(ex.OfferID)
 	if c != nil && c.State.seen == 0 && l.traits.observe(ex.Offer) {
 		l.grown = true
 	}
-	grown = l.traits.grow(ex.Offer, l.uses) || grown
+	grown = l.traits.grow(ex.Offer, l.uses, l.room(&l.customer)) || grown
 	if grown {
 		l.grow()
 	}
@@ -217,6 +221,21 @@ func (l *Learner) encode(ex *learn.Example) {
 	}
 	l.partsOf(ex, c)
 }
+
+// SetBounded with false has the learner grow as older builds do, which apply maxWeights only to
+// a new offer. It is not part of the state.
+func (l *Learner) SetBounded(bounded bool) { l.unbounded = !bounded }
+
+// room returns how many features one encoder may have next to the other.
+func (l *Learner) room(other *encoder) int {
+	if l.unbounded {
+		return math.MaxInt
+	}
+	return maxWeights / len(other.groups)
+}
+
+// mostOffers returns how many offers' rows the memory permits.
+func (l *Learner) mostOffers() int { return max(maxWeights/len(l.customer.groups), 100) }
 
 // partsOf fills parts with the rows of an outcome's offer, which may be nil.
 func (l *Learner) partsOf(ex *learn.Example, c *arms.Cell[offer, rowView]) {
@@ -253,7 +272,7 @@ func (l *Learner) offer(id string) *arms.Cell[offer, rowView] {
 	if c := l.offers.Find(id); c != nil {
 		return c
 	}
-	if l.offers.Len() >= min(l.config.maxOffers, max(maxWeights/len(l.customer.groups), 100)) {
+	if l.offers.Len() >= min(l.config.maxOffers, l.mostOffers()) {
 		l.evict()
 	}
 	c := l.offers.Add(id)

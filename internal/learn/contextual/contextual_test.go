@@ -196,3 +196,31 @@ func TestAttributesChangeTheirKind(t *testing.T) {
 		}
 	}
 }
+
+func TestWeightsAreBounded(t *testing.T) {
+	sets := func(names, members int) (row decision.Row) {
+		for i := range names * members {
+			row = append(row, decision.Field{Name: fmt.Sprint(i / members), Kind: decision.Member, Text: fmt.Sprint(i)})
+		}
+		return row.Sort()
+	}
+	for _, bounded := range []bool{true, false} {
+		l := newLearner(&learn.Spec{}, new(decision.Problems))
+		l.SetBounded(bounded)
+		for i := range 2000 {
+			l.Observe(&learn.Example{OfferID: fmt.Sprint(i), Weight: 1})
+		}
+		l.Observe(&learn.Example{Offer: sets(4, 250), Weight: 1})
+		l.Observe(&learn.Example{Row: sets(250, 24), Weight: 1})
+		l.Observe(&learn.Example{Offer: sets(8, 1), Weight: 1})
+		for name, rows := range map[string]int{"traits": len(l.rows), "offers": l.offers.Len()} {
+			if got := rows * len(l.customer.groups); (got <= maxWeights) != bounded {
+				t.Errorf("bounded %t: got %d weights of %s, and the bound is %d", bounded, got, name, maxWeights)
+			}
+		}
+		state := l.AppendState(nil)
+		if again, err := Load(learn.Spec{}, string(state)); !bytes.Equal(must(t, again, err).AppendState(nil), state) {
+			t.Errorf("bounded %t: got another state after loading", bounded)
+		}
+	}
+}

@@ -149,8 +149,9 @@ func (in *input) hashed(value string) int32 {
 func (in *input) group(kind int32) int32 { return 1 + kinds*in.ordinal + kind }
 
 // grow adds the features of what the row has and the encoder has not, and
-// reports whether there were any. Strings are copied.
-func (e *encoder) grow(row decision.Row, uses func(string) bool) (grown bool) {
+// reports whether there were any. It adds none that would make them more than room.
+// Strings are copied.
+func (e *encoder) grow(row decision.Row, uses func(string) bool, room int) (grown bool) {
 	at := 0
 	var values decision.Row
 	for len(row) > 0 {
@@ -158,7 +159,7 @@ func (e *encoder) grow(row decision.Row, uses func(string) bool) (grown bool) {
 		next, found := e.seek(at, values[0].Name)
 		at = next
 		if !found {
-			if len(e.inputs) >= maxInputs || !uses(values[0].Name) {
+			if len(e.inputs) >= maxInputs || len(e.groups) >= room || !uses(values[0].Name) {
 				continue
 			}
 			in := input{name: strings.Clone(values[0].Name), ordinal: int32(len(e.inputs))}
@@ -169,7 +170,7 @@ func (e *encoder) grow(row decision.Row, uses func(string) bool) (grown bool) {
 			grown = true
 		}
 		for i := range values {
-			grown = e.inputs[at].grow(&values[i], e) || grown
+			grown = e.inputs[at].grow(&values[i], e, room) || grown
 		}
 		at++
 	}
@@ -185,12 +186,12 @@ func (e *encoder) add(group int32, n int) int32 {
 	return first
 }
 
-func (in *input) grow(v *decision.Field, e *encoder) bool {
+func (in *input) grow(v *decision.Field, e *encoder, room int) bool {
 	switch {
 	case v.Kind == decision.EmptySet:
 		return false
 	case v.Kind == decision.Number:
-		if in.number != 0 {
+		if in.number != 0 || len(e.groups)+e.hats >= room {
 			return false
 		}
 		in.number = e.add(in.group(kindNumber), 1)
@@ -199,7 +200,7 @@ func (in *input) grow(v *decision.Field, e *encoder) bool {
 		return true
 	}
 	value := v.Category()
-	if _, known := in.values[value]; known || len(in.values) >= e.most {
+	if _, known := in.values[value]; known || len(in.values) >= e.most || len(e.groups) >= room {
 		return false
 	}
 	if in.shared || in.values == nil {

@@ -21,6 +21,11 @@ type view struct {
 	alpha            float64     // share of the standard deviation that is drawn
 }
 
+// Crosses returns what the cost of an outcome depends on: attributes of offers, and columns.
+func (v *view) Crosses() (traits, columns, pairs int) {
+	return len(v.traits.inputs), len(v.customer.groups), 0
+}
+
 // leastAlpha is the share below which nothing is drawn: draws would differ only in
 // digits that do not count.
 const leastAlpha = 1e-3

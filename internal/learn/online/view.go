@@ -18,6 +18,9 @@ type view struct {
 	crossed encode.Crosses
 }
 
+// Crosses returns what the cost of an outcome depends on: the pairs of fields that are crossed.
+func (v *view) Crosses() (traits, columns, pairs int) { return 0, 0, len(v.crossed.Pairs) }
+
 func (v *view) AppendInputs(dst []string) []string {
 	for i := range v.fields {
 		if v.fields[i].learns {

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
@@ -12,7 +13,7 @@ from . import portable
 from .errors import ApiError, ModelDiffers, PraetorError
 from .session import Pause, Session, Steps
 from .types import Decision, Score, Variant
-from .values import OFFER, chunks, content, ids, labels, plain, rows, without_offers
+from .values import OFFER, chunks, content, ids, labels, plain, rows, times, without_offers
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -234,11 +235,13 @@ def record(
     offer: str | None = OFFER,
     model: str | None = None,
     key: str | None = None,
+    time: str | None = None,
 ) -> Steps[int]:
     """Records a row as an outcome: "accept" where `target` is `positive`, else "dismiss".
 
     customer names the column of customers; without it each row is one. offer names
     that of offers, as in score_frame. Other columns are attributes. With `model`, that model's family alone learns.
+    time names the column that says when each row happened, in UTC unless it has a zone. Without it that is now.
 
     key names the import, for undo_import. A second run sends only the rows that the
     history does not have. If the API key may not read the history, the idempotency keys
@@ -246,17 +249,22 @@ def record(
     """
     prefix = key or uuid4().hex
     success = labels(frame, target, positive)
-    if customer and frame[customer].isna().any():
-        raise ValueError(f"{int(frame[customer].isna().sum())} rows have no {customer}")
+    named = [column for column in (customer, time) if column]
+    for column in named:
+        if frame[column].isna().any():
+            raise ValueError(f"{int(frame[column].isna().sum())} rows have no {column}")
+    if not time and "timestamp" in frame:
+        warnings.warn('the column timestamp becomes an attribute; pass time="timestamp" if it is the time of the rows', stacklevel=2)
+    moments = times(frame[time]) if time else None
 
     def outcomes() -> Iterator[JSON]:
-        attributes, offers = without_offers(frame.drop(columns=[target] + ([customer] if customer else [])), offer)
+        attributes, offers = without_offers(frame.drop(columns=[target, *named]), offer)
         customers = ids(frame[customer]) if customer else (f"{prefix}-{n}" for n in range(len(frame)))
         for n, (row, accepted, who, shown) in enumerate(zip(rows(attributes), success, customers, offers)):
             outcome = "accept" if accepted else "dismiss"
             yield _given(
                 customerId=who, offerId=shown, outcome=outcome, attributes=row, modelId=model,
-                idempotencyKey=f"{prefix}-{n}", importId=prefix,
+                idempotencyKey=f"{prefix}-{n}", importId=prefix, timestamp=moments[n] if moments else None,
             )  # fmt: skip
 
     recorded = (yield from _recorded(session, key)) if key else Counter[int]()
@@ -338,8 +346,24 @@ def compare(
     for name in models:
         scores = yield from score_frame(session, name, inputs, offer=offer)
         rates = scores["expected"].fillna(scores["score"]) if "expected" in scores else scores["score"]
+        if "expected" not in scores:
+            offers = list(without_offers(inputs, offer)[1])
+            arms = yield from _rates_of_arms(session, name, {o for o in offers if o})
+            rates = pd.Series([arms.get(o or "", score) for o, score in zip(offers, rates)], index=rates.index)
         table[name] = evaluate(success, rates)
     return pd.DataFrame.from_dict(table, orient="index")
+
+
+def _rates_of_arms(session: Session, model: str, offers: set[str]) -> Steps[dict[str, float]]:
+    """What a bandit without inputs expects of each offer; only its rankings say that. Empty for other models."""
+    rates: dict[str, float] = {}
+    if offers and (yield from session.call("GET", _model(model)))["modelType"] in ("thompson_bandit", "epsilon_greedy"):
+        for offer in offers:
+            body = {"offers": [{"id": offer}]}
+            ranked = yield from session.call("POST", _model(model, "/score-offer-set"), body, query={"dryRun": True}, scores=True)
+            if "expected" in ranked["scores"][0]:
+                rates[offer] = ranked["scores"][0]["expected"]
+    return rates
 
 
 # Experiments

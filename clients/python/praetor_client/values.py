@@ -71,6 +71,15 @@ def ids(column: pd.Series[Any]) -> list[str | None]:
     return [text(cell) for cell in column]
 
 
+def times(column: pd.Series[Any]) -> list[str]:
+    """The cells as times in UTC."""
+    import pandas as pd
+
+    if pd.api.types.is_numeric_dtype(column):
+        raise ValueError(f"{column.name} has numbers; make times of them with pandas.to_datetime(..., unit=...)")
+    return [at.isoformat(timespec="milliseconds") for at in pd.to_datetime(column, utc=True)]
+
+
 def content(outcome: Mapping[str, Any]) -> int:
     """A hash that is equal for an outcome as it is sent and as the history shows it."""
 

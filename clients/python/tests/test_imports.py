@@ -88,3 +88,21 @@ def test_a_long_import_is_undone(node: tuple[str, str]) -> None:
 def test_rows_with_one_index_have_one_score_each(client: Client) -> None:
     client.create_model("index", "logistic_regression", modelState={"bias": 0, "weights": {"x": 1}})
     assert list(client.score_frame("index", pd.DataFrame({"x": range(4)}, index=[0, 1, 0, 1])).index) == [0, 1, 0, 1]
+
+
+def test_rows_have_their_time(client: Client) -> None:
+    day, key = pd.Timestamp.now().normalize() - pd.Timedelta(days=3), uuid4().hex
+    frame = pd.DataFrame({"timestamp": [day], "age": [30], "y": [True]})
+    client.record(frame, "y", time="timestamp", key=key)
+    assert [(o["timestamp"][:19], o["attributes"]) for o in history(client, key)] == [(day.isoformat(), {"age": 30})]
+    with pytest.warns(UserWarning, match="time="):
+        client.record(frame, "y")
+
+
+@pytest.mark.parametrize("kind", ["thompson_bandit", "epsilon_greedy"])
+def test_compare_takes_no_draws(client: Client, kind: str) -> None:
+    key = "m" + uuid4().hex
+    client.create_model(key, kind)
+    frame = pd.DataFrame({"offerId": [key + "a", key + "b"], "y": [True, False]})
+    client.record(frame, "y", model=key)
+    assert client.compare([key], pd.concat([frame] * 200), "y").auc[key] == 1

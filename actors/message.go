@@ -15,12 +15,13 @@ import (
 // Observe brings outcomes in log order. The slice is shared with other actors
 // and read only.
 type Observe struct {
-	Index    uint64
-	Outcomes []decision.Outcome
-	Since    int64 // when the model's state began anew, Unix milliseconds
-	Trained  bool  // it began with a training
-	Bounded  bool  // the log has command.LevelBounded
-	Pending  *Pending
+	Index     uint64
+	Outcomes  []decision.Outcome
+	Since     int64 // when the model's state began anew, Unix milliseconds
+	Trained   bool  // it began with a training
+	AnyWindow bool  // the log has catalogue.LevelOneWindow
+	Bounded   bool  // the log has command.LevelBounded
+	Pending   *Pending
 }
 
 // Replay is outcomes to be observed again, in log order.

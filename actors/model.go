@@ -91,7 +91,7 @@ func (a *modelActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *Observe:
 		a.bound(msg.Bounded)
-		a.write(msg.Index, msg.Pending, func() error { a.observe(msg.Outcomes, msg.Since, msg.Trained); return nil })
+		a.write(msg.Index, msg.Pending, func() error { a.observe(msg); return nil })
 	case *Install:
 		a.lift()
 		a.write(msg.Index, msg.Pending, func() error { return a.install(msg) })
@@ -217,9 +217,9 @@ func (a *modelActor) load(state []byte) error {
 }
 
 // observe counts the outcomes as evidence, and a learner that learns from
-// outcomes learns. What a paused scope brings does neither. The model's state began
-// again at since, maybe with a training.
-func (a *modelActor) observe(outcomes []decision.Outcome, since int64, trained bool) {
+// outcomes learns. What a paused scope brings does neither.
+func (a *modelActor) observe(msg *Observe) {
+	outcomes, since := msg.Outcomes, msg.Since
 	learns, mode := a.typ.Learns(a.spec), a.evidence.Config().Mode
 	if !learns && mode == evidence.Off {
 		return
@@ -242,7 +242,7 @@ func (a *modelActor) observe(outcomes []decision.Outcome, since int64, trained b
 		if mode == evidence.Blend && !learns {
 			o.Score, o.Scored = a.predict(ex)
 		}
-		if a.evidence.Observe(&o) && learns && !(trained && a.wasOpen(&outcomes[i], since)) {
+		if a.evidence.Observe(&o) && learns && !(msg.Trained && a.wasOpen(&outcomes[i], since, msg.AnyWindow)) {
 			a.learner.Observe(ex)
 		}
 	}
@@ -257,14 +257,15 @@ func (a *modelActor) bound(bounded bool) {
 
 // wasOpen reports whether an outcome's decision was open when a training ended. The training left
 // out such decisions with what was known of them, the successes. What comes later is mostly
-// silence, and would make the model expect too little.
-func (a *modelActor) wasOpen(o *decision.Outcome, trainedAt int64) bool {
+// silence, and would make the model expect too little. anyWindow allows for decisions with a longer
+// window than the model's own.
+func (a *modelActor) wasOpen(o *decision.Outcome, trainedAt int64, anyWindow bool) bool {
 	window := int64(a.spec.Reward.Window)
-	if !a.spec.Reward.Silence || o.At > trainedAt+window {
+	if !a.spec.Reward.Silence || !anyWindow && o.At > trainedAt+window {
 		return false
 	}
 	at, ok := o.DecidedAt()
-	return ok && int64(at) <= trainedAt && int64(at) > trainedAt-window
+	return ok && int64(at) <= trainedAt && (int64(at) > trainedAt-window || anyWindow && o.At > trainedAt)
 }
 
 // uncount takes back that the silence of an outcome's decision counted, where the outcome
@@ -321,7 +322,7 @@ func (a *modelActor) install(msg *Install) error {
 	}
 	a.bound(msg.Bounded)
 	return msg.Since.Each(func(o *decision.Outcome) {
-		if msg.TrainedAt == 0 || !a.wasOpen(o, msg.TrainedAt) {
+		if msg.TrainedAt == 0 || !a.wasOpen(o, msg.TrainedAt, false) {
 			a.relearn(o)
 		}
 	})

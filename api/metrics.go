@@ -14,7 +14,9 @@ type TrainingMetrics struct {
 	// Calibration is the mean score by the positive rate: 1 for scores that are as high
 	// as the outcomes.
 	Calibration float64 `json:"calibration"`
-	Evaluation  string  `json:"evaluation"` // "holdout" or "in_sample"
+	// Unjoined is how many answers the training left out because their decisions were not remembered.
+	Unjoined   int    `json:"unjoined,omitempty"`
+	Evaluation string `json:"evaluation"` // "holdout" or "in_sample"
 	// Offers are the observed rates of a bandit's offers, those with the most
 	// samples, by ascending id.
 	Offers []OfferRate `json:"offers,omitempty"`

@@ -5485,7 +5485,7 @@ components:
       type: object
       description: how the model learns from decisions
       properties:
-        window: {type: [string, "null"], default: 1h, description: "how long outcomes may follow a decision, 1s to 168h"}
+        window: {type: [string, "null"], default: 1h, description: "how long outcomes may follow a decision, 1s to 168h; in an active experiment the longest of its models applies"}
         silence: {type: [string, "null"], enum: [negative, ignore, null], description: "negative: a decision without a labelled outcome at the end of its window is learned as a negative; the bandits count it as one before, as soon as successes usually come, until an outcome takes its place. Default: negative for contextual_bandit, ignore for all others"}
     LearningConfig:
       type: object
@@ -6165,6 +6165,7 @@ components:
         sampleCount: {type: integer, format: int64}
         positiveRate: {type: number, format: double}
         calibration: {type: number, format: double, description: "mean score by positive rate: 1 for scores as high as the outcomes"}
+        unjoined: {type: integer, format: int64, description: "answers that the training left out because their decisions were not remembered, mostly as they came after the reward window; absent for 0"}
         evaluation: {type: string, enum: [holdout, in_sample]}
         offers: {type: array, items: {$ref: "#/components/schemas/OfferRate"}, description: "of a bandit, those with the most samples"}
     OfferRate:

@@ -20,24 +20,10 @@ type ScanOutcomes func(f func(*decision.Outcome) error) error
 // or twice, teach nothing; those of offers of which no impression is known are passed on as
 // they are.
 //
-// The engine's decisions after until are left out: their windows are open, so successes are
-// known of them and silence is not. A time of 0 takes all.
-//
 // The log may be in any order: it is read three times. Each answer takes some 30 bytes until the end.
-func (s *Spec) JoinImpressions(all ScanOutcomes, impression func(outcomeType string) bool, until decision.Time, f func(*decision.Outcome) error) error {
+func (s *Spec) JoinImpressions(scan ScanOutcomes, impression func(outcomeType string) bool, f func(*decision.Outcome) error) error {
 	if !s.Reward.Silence {
-		return all(f)
-	}
-	scan := all
-	if until != 0 {
-		scan = func(f func(*decision.Outcome) error) error {
-			return all(func(o *decision.Outcome) error {
-				if at, ok := o.DecidedAt(); ok && at > until {
-					return nil
-				}
-				return f(o)
-			})
-		}
+		return scan(f)
 	}
 	j := impressionJoin{spec: s, seed: maphash.MakeSeed(), answers: map[uint64]*answers{}}
 	impressions := 0

@@ -54,12 +54,7 @@ func TestJoinImpressions(t *testing.T) {
 }
 
 // labels joins a log and returns what a model learns of it.
-func labels(t testing.TB, log []decision.Outcome) []string {
-	t.Helper()
-	return labelsUntil(t, log, 0)
-}
-
-func labelsUntil(t testing.TB, log []decision.Outcome, until decision.Time) (got []string) {
+func labels(t testing.TB, log []decision.Outcome) (got []string) {
 	t.Helper()
 	s := Spec{Reward: Reward{Window: DefaultRewardWindow, Silence: true}}
 	scan := func(f func(*decision.Outcome) error) error {
@@ -70,7 +65,7 @@ func labelsUntil(t testing.TB, log []decision.Outcome, until decision.Time) (got
 		}
 		return nil
 	}
-	err := s.JoinImpressions(scan, func(o string) bool { return o == "impression" }, until, func(o *decision.Outcome) error {
+	err := s.JoinImpressions(scan, func(o string) bool { return o == "impression" }, func(o *decision.Outcome) error {
 		if positive, _, ok := s.Label(o); ok {
 			got = append(got, o.OfferID+map[bool]string{true: "+", false: "-"}[positive])
 		}
@@ -80,20 +75,6 @@ func labelsUntil(t testing.TB, log []decision.Outcome, until decision.Time) (got
 		t.Fatal(err)
 	}
 	return got
-}
-
-// Of the engine's decisions whose windows are open the successes are known and the silence is
-// not. A log from elsewhere is what it is.
-func TestOpenWindowsAreLeftOut(t *testing.T) {
-	const until = 10 * minute
-	decided := func(at decision.Time) decision.Outcome {
-		id := decision.NewDecisionID(1, at, rand.New(rand.NewPCG(1, 2))).String()
-		return decision.Outcome{OfferID: "d", At: int64(at), Type: "accept", Class: decision.Positive, DecisionID: id, Joined: true}
-	}
-	log := append(shown("a@0", "b@12", "b!13"), decided(until), decided(until+minute))
-	if got, want := labelsUntil(t, log, until), []string{"a-", "b+", "d+"}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
 }
 
 // However a log of impressions and clicks is sorted, its rates are the true ones.

@@ -17,15 +17,16 @@ const maxHeld = 1 << 17
 // the newest count most. The log has the silence of a decision one window after it was made,
 // and answers sooner: in its order, a history would end with refusals alone. So outcomes are
 // held until those of earlier decisions are there.
-func InOrderOfDecisions(scan ScanOutcomes, window decision.Time) ScanOutcomes {
+func InOrderOfDecisions(scan ScanOutcomes, windowOf func(*decision.Outcome) decision.Time) ScanOutcomes {
 	const late = 16 // silence is recorded that part of a window late at most
 	return func(f func(*decision.Outcome) error) error {
 		var all held
-		now := int64(0)
+		now, longest := int64(0), decision.Time(0)
 		err := scan(func(o *decision.Outcome) error {
-			now = max(now, o.At)
+			window := windowOf(o)
+			now, longest = max(now, o.At), max(longest, window)
 			heap.Push(&all, heldOutcome{decidedAt(o, window), o.Clone()})
-			for len(all) > maxHeld || len(all) > 0 && all[0].decided+int64(window+window/late) <= now {
+			for len(all) > maxHeld || len(all) > 0 && all[0].decided+int64(longest+longest/late) <= now {
 				if err := f(heap.Pop(&all).(heldOutcome).Outcome); err != nil {
 					return err
 				}
@@ -43,7 +44,10 @@ func InOrderOfDecisions(scan ScanOutcomes, window decision.Time) ScanOutcomes {
 // spread over it.
 func decidedAt(o *decision.Outcome, window decision.Time) int64 {
 	if o.Type == decision.NoResponse {
-		return o.At - int64(window)
+		at := o.At - int64(window)
+		if second, ok := o.DecidedAt(); !ok || int64(second) == at/1000*1000 { // else it had another window
+			return at
+		}
 	}
 	if o.Decided != 0 {
 		return int64(o.Decided)

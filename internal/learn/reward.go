@@ -60,6 +60,19 @@ func (s *Spec) knows(o *decision.Outcome) bool {
 	return s.Type.HasArms() || s.Type == decision.NeuralCF || len(o.Attributes)+len(o.Context)+len(o.OfferAttributes) > 0
 }
 
+// Misses reports whether the model would learn from an answer if its decision had been remembered,
+// and does not.
+func (s *Spec) Misses(modelID string, o *decision.Outcome) bool {
+	if s.knows(o) {
+		return false
+	}
+	inTime := *o
+	inTime.Joined = true
+	inTime.Earlier = slices.DeleteFunc(slices.Clone(o.Earlier), func(e decision.OutcomeKind) bool { return e.Type == decision.NoResponse })
+	_, _, labels := s.Label(&inTime)
+	return labels && s.Admits(modelID, &inTime)
+}
+
 // offerApart reports whether the learner takes the offer's attributes by themselves; the
 // others have them in the row, as in scoring.
 func (s *Spec) offerApart() bool { return s.Type == decision.ContextualBandit }

@@ -26,7 +26,7 @@ func (m *Machine) flush(ctx *entryContext) {
 		for _, mr := range m.audience(t, slices.Compact(families)...) {
 			if mr.learns {
 				since, trained := mr.Record().StateSince()
-				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Bounded: m.bounded(), Pending: ctx.pending})
+				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Bounded: m.bounded(), AnyWindow: m.Catalogue.OneWindow(), Pending: ctx.pending})
 			}
 		}
 	}
@@ -92,6 +92,6 @@ func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outc
 				return false
 			}
 		}
-		return true
+		return !m.Directory.silent.Awaits(t.ID, family, o)
 	})
 }

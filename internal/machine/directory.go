@@ -307,6 +307,6 @@ func (mr *Model) Scorable() (scoring.Model, error) {
 	}
 	return scoring.Model{
 		Model: m, TenantID: mr.TenantID, Ordinal: mr.Ordinal, View: p.View, Spec: p.Spec, Evidence: p.Evidence,
-		Track: mr.track, Log: mr.directory.logged(rec),
+		Track: mr.track, Log: mr.directory.logged(rec), Window: mr.directory.silent.Window(mr.ID, p.Spec),
 	}, nil
 }

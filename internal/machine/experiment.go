@@ -7,6 +7,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/experiment"
+	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/scoring"
 	"github.com/praetor-engine/praetor/internal/wire"
 )
@@ -98,6 +99,7 @@ func (m *Machine) refreshExperiments() {
 		next.byID[x.ID] = rt
 		next.byFamily[familyKey{x.TenantID, x.Family}] = rt
 	})
+	m.Directory.silent.Share(m.Catalogue, func(tenant, id string) *learn.Spec { return m.tenants[tenant].models[id].spec })
 	m.Directory.experiments.Store(next)
 }
 

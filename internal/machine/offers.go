@@ -55,7 +55,7 @@ func (m *Machine) uncount(ctx *entryContext, t *tenantRuntime, o *decision.Outco
 // recorded, else 0.
 func (m *Machine) silenceWindow(t *tenantRuntime, o *decision.Outcome) decision.Time {
 	if mr := t.models[o.ModelID]; mr != nil && m.Directory.silent.Has(t.ID, mr.spec.Family) {
-		return mr.spec.Reward.Window
+		return m.Directory.silent.Window(mr.ID, mr.spec)
 	}
 	return 0
 }

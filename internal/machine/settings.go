@@ -38,6 +38,7 @@ func applySetSettings(m *Machine, ctx *entryContext, _ string, c command.SetSett
 	m.Catalogue.SetSettings(c.Settings)
 	m.Answers.Limit(c.Settings.MaxAnswerBytes)
 	m.refreshPepper()
+	m.refreshExperiments()
 	return Nothing{}, nil
 }
 

@@ -2,6 +2,7 @@ package modelconfig
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/learn"
 )
@@ -11,14 +12,21 @@ import (
 type SilentFamilies struct {
 	mu     sync.RWMutex
 	models map[familyKey]int // how many learn from the family's silence
+	rivals atomic.Pointer[rivals]
 }
 
 type familyKey struct{ tenantID, family string }
 
-// Has reports whether a model learns from the silence of a family's decisions.
+// Has reports whether a model learns from the silence of a family's decisions, or of a family
+// that an experiment compares with it.
 func (f *SilentFamilies) Has(tenantID, family string) bool {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
+	for _, other := range f.compared(tenantID, family) {
+		if f.models[other] > 0 {
+			return true
+		}
+	}
 	return f.models[familyKey{tenantID, family}] > 0 || f.models[familyKey{tenantID, learn.AllFamilies}] > 0
 }
 

@@ -2,6 +2,7 @@ package scoring
 
 import (
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/evidence"
 	"github.com/praetor-engine/praetor/internal/experiment"
@@ -38,6 +39,7 @@ type Model struct {
 	Evidence *evidence.View
 	Track    *monitor.Track // where its scores are counted; nil: nowhere
 	Log      *LogSetting    // nil: its decisions are not logged
+	Window   decision.Time  // the reward window of its decisions; an experiment may make it longer than its own
 }
 
 // LogSetting says how the decisions of a model are logged.

@@ -3,6 +3,7 @@ package core
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -26,16 +27,27 @@ type Source struct {
 	At decision.Time
 	// Outcomes gives others than the history; nil: the history's.
 	Outcomes func(ctx context.Context, f func(*decision.Outcome) error) error
+
+	unjoined atomic.Int64
 }
+
+// Unjoined returns how many answers the last scan left out because their decisions were not remembered.
+func (s *Source) Unjoined() int { return int(s.unjoined.Load()) }
 
 // Scan implements learn.Source.
 func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	var ex learn.Example
 	var scratch decision.Row
-	lost := s.lost()
+	window := s.windows()
+	incomplete := s.incomplete(window)
 	scan := func(f func(*decision.Outcome) error) error {
+		unjoined := int64(0)
+		defer func() { s.unjoined.Store(unjoined) }()
 		admitted := func(o *decision.Outcome) error {
-			if !s.Spec.Admits(s.ModelID, o) || lost(o) {
+			if s.Spec.Misses(s.ModelID, o) {
+				unjoined++
+			}
+			if !s.Spec.Admits(s.ModelID, o) || incomplete(o) {
 				return nil
 			}
 			return f(o)
@@ -47,7 +59,7 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	}
 	mixes := s.At != 0 && s.Spec.Type == decision.ContextualBandit
 	if t, ok := types.Of(s.Spec.Type); s.At != 0 && !mixes && ok && t.Learns(s.Spec) && s.Spec.Reward.Silence {
-		scan = learn.InOrderOfDecisions(scan, s.Spec.Reward.Window)
+		scan = learn.InOrderOfDecisions(scan, window)
 	}
 	example := func(o *decision.Outcome) error {
 		if s.Spec.Example(s.ModelID, o, &ex, &scratch) {
@@ -56,37 +68,29 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 		return nil
 	}
 	if !mixes {
-		return s.Spec.JoinImpressions(scan, s.impressionTypes(), s.until(), example)
+		return s.Spec.JoinImpressions(scan, s.impressionTypes(), example)
 	}
 	mix := learn.Mix{Next: example}
-	if err := s.Spec.JoinImpressions(scan, s.impressionTypes(), s.until(), mix.Add); err != nil {
+	if err := s.Spec.JoinImpressions(scan, s.impressionTypes(), mix.Add); err != nil {
 		return err
 	}
 	return mix.Flush()
 }
 
-// lost returns whether an outcome's decision was open when its node crashed. Of such decisions the
-// history has the answers and not the silence.
-func (s *Source) lost() func(*decision.Outcome) bool {
-	losses, models := machine.Part[*loss.List](&s.Machine.Directory).Of(s.TenantID), s.Machine.Directory.Models()
+// incomplete returns whether an outcome's decision is still open, or was open when its node crashed.
+// Of such decisions the history has the answers and not the silence.
+func (s *Source) incomplete(windowOf func(*decision.Outcome) decision.Time) func(*decision.Outcome) bool {
+	losses := machine.Part[*loss.List](&s.Machine.Directory).Of(s.TenantID)
 	return func(o *decision.Outcome) bool {
-		if len(losses) == 0 || !s.Spec.Reward.Silence || !o.Joined {
+		if !s.Spec.Reward.Silence || !o.Joined {
 			return false
 		}
-		window := s.Spec.Reward.Window
-		if decided := models.Get(o.ModelID); decided != nil {
-			window = decided.Actor.Published().Spec.Reward.Window
+		window := windowOf(o)
+		if at, ok := o.DecidedAt(); ok && s.At != 0 && at+window > s.At {
+			return true
 		}
-		return loss.Has(losses, o, window)
+		return len(losses) > 0 && loss.Has(losses, o, window)
 	}
-}
-
-// until is the time of the last decisions that a training takes, 0 for all.
-func (s *Source) until() decision.Time {
-	if s.At == 0 {
-		return 0
-	}
-	return s.At - s.Spec.Reward.Window
 }
 
 // impressionTypes returns which outcome types of the tenant are impressions.

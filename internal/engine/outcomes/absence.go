@@ -81,7 +81,7 @@ func (a *Absences) report(ctx context.Context, node string, p *presence, away de
 func (a *Absences) canWait(x *machine.Experiment, away decision.Time) bool {
 	d := &a.outcomes.Machine.Directory
 	for _, v := range x.Plan.Variants {
-		if mr := d.Models().Get(v.ModelID); mr != nil && away >= patience(mr.Actor.Published().Spec.Reward.Window) {
+		if mr := d.Models().Get(v.ModelID); mr != nil && away >= patience(d.SilentFamilies().Window(mr.ID, mr.Actor.Published().Spec)) {
 			return !d.SilentFamilies().Has(x.TenantID, x.Family)
 		}
 	}

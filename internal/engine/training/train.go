@@ -117,6 +117,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if err != nil {
 		return err
 	}
+	trained.Metrics.Unjoined = src.Unjoined()
 	metrics, err := json.Marshal(trained.Metrics)
 	if err != nil {
 		return fmt.Errorf("engine: encode the metrics: %w", err)

@@ -1,0 +1,84 @@
+package modelconfig
+
+import (
+	"slices"
+
+	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/learn"
+)
+
+// rivals is what the models of active experiments share, so that their decisions count equally: the
+// longest of their reward windows, and whether silence is recorded. It is immutable.
+type rivals struct {
+	windows  map[string]decision.Time // by model, where it is longer than the model's own
+	families groups[familyKey]
+}
+
+// groups has, for each member, all members of its group.
+type groups[K comparable] map[K][]K
+
+// join makes one group of the groups of a and b.
+func (g groups[K]) join(a, b K) {
+	if a == b || slices.Contains(g[a], b) {
+		return
+	}
+	for _, k := range []K{a, b} {
+		if g[k] == nil {
+			g[k] = []K{k}
+		}
+	}
+	all := slices.Concat(g[a], g[b])
+	for _, k := range all {
+		g[k] = all
+	}
+}
+
+// Share reads the active experiments. It must be called after every change of them, of their models
+// or of the log's level. Experiments with a model in common have one window.
+func (f *SilentFamilies) Share(c *catalogue.Catalogue, specOf func(tenantID, modelID string) *learn.Spec) {
+	if !c.OneWindow() {
+		f.rivals.Store(nil)
+		return
+	}
+	r := &rivals{map[string]decision.Time{}, groups[familyKey]{}}
+	models, own := groups[string]{}, map[string]decision.Time{}
+	c.EachActive(func(x catalogue.ActiveExperiment) {
+		for _, v := range x.Plan.Variants {
+			spec := specOf(x.TenantID, v.ModelID)
+			own[v.ModelID] = spec.Reward.Window
+			models.join(x.ChampionModelID, v.ModelID)
+			r.families.join(familyKey{x.TenantID, x.Family}, familyKey{x.TenantID, spec.Family})
+		}
+	})
+	for id, group := range models {
+		for _, other := range group {
+			if own[other] > max(own[id], r.windows[id]) {
+				r.windows[id] = own[other]
+			}
+		}
+	}
+	f.rivals.Store(r)
+}
+
+// Window returns the reward window of the decisions that a model makes now. It takes no lock.
+func (f *SilentFamilies) Window(modelID string, spec *learn.Spec) decision.Time {
+	if r := f.rivals.Load(); r != nil {
+		return max(r.windows[modelID], spec.Reward.Window)
+	}
+	return spec.Reward.Window
+}
+
+// compared returns the families that experiments compare with a family, and itself; nil for none.
+func (f *SilentFamilies) compared(tenantID, family string) []familyKey {
+	if r := f.rivals.Load(); r != nil {
+		return r.families[familyKey{tenantID, family}]
+	}
+	return nil
+}
+
+// Awaits reports whether an experiment between families still needs the silence of an outcome's
+// decision, whatever the family's own models learn.
+func (f *SilentFamilies) Awaits(tenantID, family string, o *decision.Outcome) bool {
+	return f.compared(tenantID, family) != nil && !catalogue.Labels(o) && !o.Answered()
+}

@@ -703,22 +703,6 @@ func (c *Catalogue) LoseSilence(through, at decision.Time, id string) {
 // window, and models allow for decisions with other windows than their own.
 const LevelOneWindow = 9
 
-// OneWindow reports whether the log has that level.
-func (c *Catalogue) OneWindow() bool { return c.settings.Level >= LevelOneWindow }
-
-// ChangeWindow notes a model's reward window before and after an update. If they differ, its
-// experiments leave out the open decisions: their answers and their silence would count at different times.
-func (c *Catalogue) ChangeWindow(tenantID, modelID string, was, is, at decision.Time) {
-	if was == is || !c.OneWindow() {
-		return
-	}
-	for _, x := range c.tenants[tenantID].active {
-		if x.Uses(modelID) && x.dropOpen(at) {
-			x.from = at + 1000 // from the next second on
-		}
-	}
-}
-
 func (x *experimentRecord) dropOpen(at decision.Time) (dropped bool) {
 	for _, counted := range x.tallies {
 		dropped = counted.Drop(int64(at)) || dropped

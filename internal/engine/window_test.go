@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -45,7 +46,7 @@ func TestVariantsCountEqually(t *testing.T) {
 			}
 			var ids []string
 			for i, model := range []string{a.ID, b.ID, a.ID, b.ID} {
-				id, _ := n.decide(model, fmt.Sprint("c", i), travel)
+				id := strings.Clone(n.answer(scoring.Request{ModelID: model, CustomerID: fmt.Sprint("c", i), At: now() + 2000, Offers: []scoring.Offer{travel}}).DecisionID)
 				n.respond(id, "impression")
 				ids = append(ids, id)
 			}

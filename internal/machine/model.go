@@ -141,7 +141,7 @@ func applyUpdateModel(m *Machine, ctx *entryContext, tenant string, c command.Up
 		return &rec.Model, nil
 	}
 	counts := modelconfig.EvidenceOf(&rec.Model, &spec)
-	m.Catalogue.ChangeWindow(tenant, c.ID, mr.spec.Reward.Window, spec.Reward.Window, ctx.at)
+	modelconfig.ChangeWindow(m.Catalogue, c.ID, mr.spec.Reward.Window, spec.Reward.Window, ctx.at)
 	mr.set(rec, &spec, &counts)
 	if c.Fields.Relearns() {
 		m.Monitor.Renew(tenant, c.ID, ctx.at)

@@ -37,7 +37,7 @@ func (g groups[K]) join(a, b K) {
 // Share reads the active experiments. It must be called after every change of them, of their models
 // or of the log's level. Experiments with a model in common have one window.
 func (f *SilentFamilies) Share(c *catalogue.Catalogue, specOf func(tenantID, modelID string) *learn.Spec) {
-	if !c.OneWindow() {
+	if c.Settings().Level < catalogue.LevelOneWindow {
 		f.rivals.Store(nil)
 		return
 	}
@@ -59,6 +59,19 @@ func (f *SilentFamilies) Share(c *catalogue.Catalogue, specOf func(tenantID, mod
 		}
 	}
 	f.rivals.Store(r)
+}
+
+// ChangeWindow takes a model's reward window before and after an update. If they differ, its
+// experiments leave out the open decisions: their answers and their silence would count at different times.
+func ChangeWindow(c *catalogue.Catalogue, modelID string, was, is, at decision.Time) {
+	if was == is || c.Settings().Level < catalogue.LevelOneWindow {
+		return
+	}
+	c.EachActive(func(x catalogue.ActiveExperiment) {
+		if x.Uses(modelID) {
+			c.LoseSilence(at, at, x.ID)
+		}
+	})
 }
 
 // Window returns the reward window of the decisions that a model makes now. It takes no lock.

@@ -211,16 +211,17 @@ func (s *Outcomes) askDecisions(ctx context.Context, t catalogue.Tenant, member 
 }
 
 // answerAgain fills in what the answer to a repeated outcome names and the outcome does not,
-// from the recorded one.
-func (s *Outcomes) answerAgain(t catalogue.Tenant, o *decision.Outcome, id decision.InteractionID) {
+// from the recorded one. It reports whether the history still has that.
+func (s *Outcomes) answerAgain(t catalogue.Tenant, o *decision.Outcome, id decision.InteractionID) bool {
 	next := decision.InteractionID{Index: id.Index, Seq: id.Seq + 1}
 	page, err := s.Machine.History.List(t.Ordinal, history.Filter{}, next, 1)
 	if err != nil || len(page.Rows) == 0 || page.Rows[0].ID != id {
-		return // it is no longer in the history
+		return false
 	}
 	first := &page.Rows[0]
 	setMissing(&o.CustomerID, first.CustomerID)
 	setMissing(&o.OfferID, first.OfferID)
 	setMissing(&o.ModelID, first.ModelID)
 	o.Joined = first.Joined
+	return true
 }

@@ -1,14 +1,17 @@
 package outcomes
 
 import (
+	"slices"
+
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/machine"
 )
 
 // logOutcomes logs the outcomes that name a decision in the sample. One that is a
 // duplicate is logged again: the attempt before may have been acknowledged by
-// nobody. Readers know it by its interactionId.
-func (s *Outcomes) logOutcomes(tenant string, outcomes []machine.OutcomeInput, results []machine.OutcomeResult) {
+// nobody. Readers know it by its interactionId. gone are the places of duplicates that the
+// history no longer has. They are not logged: they may be erased.
+func (s *Outcomes) logOutcomes(tenant string, outcomes []machine.OutcomeInput, results []machine.OutcomeResult, gone []int) {
 	setting := s.Machine.Directory.OutcomesLogged(tenant)
 	if setting == nil {
 		return
@@ -16,7 +19,7 @@ func (s *Outcomes) logOutcomes(tenant string, outcomes []machine.OutcomeInput, r
 	var record []byte
 	for i := range outcomes {
 		r := &results[i]
-		if r.Err != nil || outcomes[i].DecisionID == "" || !decisionlog.Sampled(outcomes[i].DecisionID, setting.Percent) {
+		if r.Err != nil || slices.Contains(gone, i) || outcomes[i].DecisionID == "" || !decisionlog.Sampled(outcomes[i].DecisionID, setting.Percent) {
 			continue
 		}
 		o := outcomes[i].Outcome

@@ -66,16 +66,17 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 		return dst[:from], receipt, err
 	}
 	next := 0
+	var gone []int
 	for i := from; i < len(dst); i++ {
 		if dst[i].Err == nil {
 			dst[i] = results[next]
 			next++
-			if o := &outcomes[i-from].Outcome; dst[i].Duplicate && o.DecisionID != "" {
-				s.answerAgain(t, o, dst[i].ID)
+			if o := &outcomes[i-from].Outcome; dst[i].Duplicate && o.DecisionID != "" && !s.answerAgain(t, o, dst[i].ID) {
+				gone = append(gone, i-from)
 			}
 		}
 	}
-	s.logOutcomes(w.Principal.TenantID, outcomes, dst[from:])
+	s.logOutcomes(w.Principal.TenantID, outcomes, dst[from:], gone)
 	return dst, receipt, nil
 }
 

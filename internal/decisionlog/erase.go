@@ -24,14 +24,10 @@ import (
 // These end the names of files that say what is to be erased from the files of their
 // directory. Such a file outlives a restart and is removed when that is done.
 const (
-	endErase  = ".erase"  // the content is a customer's id
+	endErase  = ".erase"  // the content is a customer's id; only older builds write it
 	endUndo   = ".undo"   // an interaction's id, a line break, and the id of an import
 	endMissed = ".missed" // a list, in the form of package erasure
 )
-
-// EraseCustomer removes a customer's records from the tenant's files, later. What is
-// logged after that stays.
-func (l *Log) EraseCustomer(tenant, customer string) { l.erase(tenant, customer, endErase) }
 
 // UndoImport removes an import's outcomes that were recorded before an interaction from the
 // tenant's files, later.
@@ -102,6 +98,9 @@ func (e *removal) has(r *Record) bool {
 
 // hasLine is has of a record's line. A customer's id goes wherever a record has it.
 func (e *removal) hasLine(line []byte) bool {
+	if e.list != nil {
+		return listedLine(e.list, e.tenant, line)
+	}
 	if !bytes.Contains(line, e.member) {
 		return false
 	}

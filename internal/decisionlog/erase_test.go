@@ -11,6 +11,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/erasure"
 )
 
 // A customer's decisions and outcomes go from all files of the tenant, also when the node
@@ -34,13 +35,13 @@ func TestEraseCustomer(t *testing.T) {
 				l.Close()
 				l = mustOpen(t, o)
 			}
-			l.EraseCustomer("acme", `o'neill "x"`)
+			l.Erase(erasureOf(`o'neill "x"`, 5))
 			if restart {
 				l.Close()
 				l = mustOpen(t, o)
 			}
 			eventually(t, "erased", func() bool {
-				left, err := filepath.Glob(filepath.Join(o.Dir, "*", "*"+endErase))
+				left, err := filepath.Glob(filepath.Join(o.Dir, "*", "*"+endMissed))
 				return err == nil && len(left) == 0
 			})
 			log("acme", "d", `o'neill "x"`) // is another life
@@ -63,8 +64,8 @@ func TestEraseCustomerAgain(t *testing.T) {
 	l := mustOpen(t, o)
 	l.Append("acme", NDJSON, AppendDecision(nil, some("a")))
 	customer := some("a").CustomerID
-	l.EraseCustomer("acme", customer)
-	l.EraseCustomer("acme", customer)
+	l.erase("acme", customer, endErase)
+	l.erase("acme", customer, endErase)
 	if err := l.files.eraseOne(l.files.erasing[0]); err != nil { // one that began earlier ends now
 		t.Fatal(err)
 	}
@@ -145,5 +146,28 @@ func TestParquetWithoutNewerColumns(t *testing.T) {
 		return nil
 	}); err != nil || n != 1 {
 		t.Errorf("%d records, %v", n, err)
+	}
+}
+
+func erasureOf(customer string, index uint64) erasure.Erasure {
+	return erasure.Erasure{Subject: erasure.Of(erasure.Customer, "acme", customer), Index: index, At: 1}
+}
+
+func TestErasuresAreTakenOnce(t *testing.T) {
+	o := testOptions(t)
+	l := mustOpen(t, o)
+	l.Erase(erasureOf("a", 4), erasureOf("b", 5))
+	l.Close()
+	l = mustOpen(t, o)
+	defer l.Close()
+	if l.Erase(erasureOf("a", 4), erasureOf("b", 5)) != nil {
+		t.Error("a restart takes the erasures again")
+	}
+	if l.Erase(erasureOf("c", 5)) == nil {
+		t.Error("the rest of an entry is not taken after a crash")
+	}
+	now := decision.TimeOf(time.Now())
+	if erased := l.Erase(erasureOf("a", 6)); !erased("acme", "a", now) || !erased("acme", "a", now+3_600_000) {
+		t.Error("a decision survives because its clock was ahead of the log")
 	}
 }

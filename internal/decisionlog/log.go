@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/erasure"
 )
 
 // Format is that of complete files.
@@ -88,6 +89,11 @@ type Log struct {
 	stop   chan struct{}
 	done   chan struct{}
 	files  *files
+
+	// Of the apply goroutine.
+	opened  time.Time
+	clock   erasure.Clock
+	unnoted bool // an erasure is not on disk: the next start must take it again
 }
 
 // Open opens a log, and completes what a crash left open.
@@ -95,7 +101,7 @@ func Open(options Options) (*Log, error) {
 	if err := options.Validate(); err != nil {
 		return nil, err
 	}
-	l := &Log{options: options, urgent: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{})}
+	l := &Log{options: options, opened: time.Now(), urgent: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{})}
 	l.files = newFiles(&l.options)
 	if err := l.files.recover(); err != nil {
 		return nil, fmt.Errorf("decisionlog: %w", err)
@@ -123,12 +129,17 @@ func (l *Log) Append(tenant string, format Format, record []byte) bool {
 	l.queue = binary.LittleEndian.AppendUint32(l.queue, uint32(len(record)))
 	l.queue = append(append(l.queue, tenant...), record...)
 	if half := l.options.QueueBytes / 2; before < half && len(l.queue) >= half {
-		select {
-		case l.urgent <- struct{}{}:
-		default:
-		}
+		l.hurry()
 	}
 	return true
+}
+
+// hurry has the queue written now.
+func (l *Log) hurry() {
+	select {
+	case l.urgent <- struct{}{}:
+	default:
+	}
 }
 
 // run writes until the log is closed.

@@ -1,9 +1,11 @@
 package engine
 
 import (
+	"runtime"
 	"strings"
 	"testing"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/notifications"
@@ -122,5 +124,32 @@ func TestSilenceEndsWithItsTenant(t *testing.T) {
 	n.Outcomes.RecordSilence(n.ctx, now()+2*learn.DefaultRewardWindow)
 	if got := n.history(); len(got) > 0 {
 		t.Errorf("the new tenant has the interactions %v", got)
+	}
+}
+
+// Neither a restart nor a repeated outcome changes what an erasure left.
+func TestAnErasedCustomerReturns(t *testing.T) {
+	n := fresh(t)
+	id := n.model("m", decision.ContextualBandit).ID
+	n.log(catalogue.DecisionLogOf{ModelID: id}, true, 100)
+	n.decideAs("before", id, "C1")
+	click := outcome("click", "C1", "o1")
+	click.DecisionID, click.IdempotencyKey = "answered", "k"
+	n.record(click)
+	must(n.Outcomes.EraseCustomer(n.ctx, n.w(), "C1"))
+	for erased := now(); now() == erased; {
+		runtime.Gosched()
+	}
+	n.decideAs("after", id, "C1")
+	n = n.restart(t)
+	if !n.record(click)[0].Duplicate {
+		t.Error("the repeated outcome is no duplicate")
+	}
+	n.Outcomes.RecordSilence(n.ctx, now()+2*learn.DefaultRewardWindow)
+	if got := n.history(); len(got) != 1 {
+		t.Errorf("got the interactions %v, want the silence of the later decision", got)
+	}
+	if decisions, outcomes := n.logged(); len(decisions) != 1 || decisions[0].DecisionID != "after" || len(outcomes) != 0 {
+		t.Errorf("%d decisions and %d outcomes are logged, want only the later decision", len(decisions), len(outcomes))
 	}
 }

@@ -83,10 +83,11 @@ func (l *List) Latest(s Subject) (Erasure, bool) {
 	return e, ok
 }
 
-// HasDecision reports whether a decision made at a time was erased with its customer.
-func (l *List) HasDecision(tenantID, customerID string, at decision.Time) bool {
+// HasDecision reports whether a decision made at a time was erased with its customer. The list
+// has the times of Clock.Bound. A decision from after now is older than a setting of the clock.
+func (l *List) HasDecision(tenantID, customerID string, at, now decision.Time) bool {
 	e, ok := l.latest[Of(Customer, tenantID, customerID)]
-	return ok && at <= e.At
+	return ok && (at <= e.At || at > now)
 }
 
 // HasJoined reports whether an outcome has taken data from a decision that is erased. window

@@ -13,7 +13,7 @@ func TestListIsBounded(t *testing.T) {
 	for i := range Max + 2 {
 		l.Add(Erasure{Of(Customer, "t", strconv.Itoa(i%(Max+1))), uint64(i + 1), 5})
 	}
-	if len(l.After(0)) != Max || !l.HasDecision("t", "0", 5) || l.HasDecision("t", "1", 5) {
+	if len(l.After(0)) != Max || !l.HasDecision("t", "0", 5, 5) || l.HasDecision("t", "1", 5, 5) {
 		t.Errorf("got %d erasures, want the newest %d", len(l.After(0)), Max)
 	}
 	form := string(l.Capture()(nil))

@@ -243,10 +243,9 @@ type AuditChain struct {
 
 // refreshAudits publishes every chain as the catalogue has it.
 func (m *Machine) refreshAudits() {
-	m.Directory.audits.Clear()
-	m.Catalogue.EachAudit(func(ordinal uint32, chain audit.Chain) {
-		m.Directory.audits.Store(chain.TenantID, AuditChain{ordinal, chain})
-	})
+	next := map[string]AuditChain{}
+	m.Catalogue.EachAudit(func(ordinal uint32, chain audit.Chain) { next[chain.TenantID] = AuditChain{ordinal, chain} })
+	refill(&m.Directory.audits, next)
 }
 
 // AuditChain returns a tenant's chain, one without entries where nothing was

@@ -71,9 +71,9 @@ func (mr *Model) replace(rec *catalogue.ModelRecord) {
 
 func (mr *Model) set(rec *catalogue.ModelRecord, spec *learn.Spec, counts *evidence.Config) {
 	mr.replace(rec)
+	mr.directory.silent.Count(mr.TenantID, spec, 1) // first, so that a family that stays is never missing
 	mr.directory.silent.Count(mr.TenantID, mr.spec, -1)
 	mr.directory.Readers.Count(mr.TenantID, mr.ID, mr.spec, -1)
-	mr.directory.silent.Count(mr.TenantID, spec, 1)
 	mr.directory.Readers.Count(mr.TenantID, mr.ID, spec, 1)
 	mr.spec = spec
 	_, known := types.Of(spec.Type)
@@ -182,6 +182,25 @@ func (d *Directory) put(mr *Model) {
 	d.changes.Add(1)
 }
 
+// replaceModels publishes other models. The silent families of the old ones count until then.
+func (d *Directory) replaceModels(next *Models) {
+	for _, mr := range d.models.Swap(next).All() {
+		d.silent.Count(mr.TenantID, mr.spec, -1)
+	}
+}
+
+// refill replaces what a map has. A key that stays is never missing.
+func refill[V any](m *sync.Map, next map[string]V) {
+	for key, v := range next {
+		m.Store(key, v)
+	}
+	for key := range m.Range {
+		if _, stays := next[key.(string)]; !stays {
+			m.Delete(key)
+		}
+	}
+}
+
 // replaced returns a copy of a map with another value of a key, without the key for nil.
 func replaced[V any](old map[string]*V, id string, v *V) map[string]*V {
 	next := make(map[string]*V, len(old)+1)
@@ -215,7 +234,7 @@ func (d *Directory) Tenant(id string) (catalogue.Tenant, error) {
 // clear forgets everything but the pepper.
 func (d *Directory) clear() {
 	d.principals.Store(nil)
-	d.models.Store(nil)
+	d.replaceModels(nil)
 	d.champions.Store(nil)
 	d.experiments.Store(nil)
 	d.optimizations.Store(nil)

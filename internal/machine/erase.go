@@ -25,30 +25,25 @@ func applyEraseCustomer(m *Machine, ctx *entryContext, tenant string, c command.
 		ctx.batch.Uncount(t.Ordinal, c.CustomerID)
 	}
 	ctx.batch.Erase(t.Ordinal, c.CustomerID)
-	m.noteErasure(ctx, erasure.Customer, tenant, c.CustomerID)
-	if m.local.Pending != nil {
-		m.local.Pending.Erase(tenant, c.CustomerID)
-	}
-	if m.local.Decisions != nil {
-		m.local.Decisions.EraseCustomer(tenant, c.CustomerID)
-	}
+	m.eraseLocal(m.noteErasure(ctx, erasure.Customer, tenant, c.CustomerID))
 	return Nothing{}, nil
 }
 
 // noteErasure lists an erasure for the nodes that miss this entry.
-func (m *Machine) noteErasure(ctx *entryContext, kind erasure.Kind, tenant, id string) {
+func (m *Machine) noteErasure(ctx *entryContext, kind erasure.Kind, tenant, id string) erasure.Erasure {
+	e := erasure.Erasure{Subject: erasure.Of(kind, tenant, id), Index: ctx.index, At: ctx.at}
 	if m.Catalogue.Settings().Level >= erasure.Level {
-		m.Erasures.Add(erasure.Erasure{Subject: erasure.Of(kind, tenant, id), Index: ctx.index, At: ctx.at})
+		m.Erasures.Add(e)
 	}
+	return e
 }
 
-// eraseMissed carries out the erasures after a log entry in what only this node has.
-func (m *Machine) eraseMissed(applied uint64) {
-	missed := m.Erasures.After(applied)
-	if len(missed) > 0 && m.local.Pending != nil {
-		m.local.Pending.EraseFunc(m.Erasures.HasDecision)
+// eraseLocal carries out erasures, from the log or a snapshot, in what only this node has.
+func (m *Machine) eraseLocal(all ...erasure.Erasure) {
+	if m.local.Decisions == nil {
+		return
 	}
-	if len(missed) > 0 && m.local.Decisions != nil {
-		m.local.Decisions.CatchUp(missed)
+	if erased := m.local.Decisions.Erase(all...); erased != nil && m.local.Pending != nil {
+		m.local.Pending.EraseFunc(erased)
 	}
 }

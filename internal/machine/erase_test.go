@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
@@ -58,7 +59,7 @@ func TestSilenceDoesNotBringAnErasedCustomerBack(t *testing.T) {
 }
 
 func TestRestoreCarriesOutMissedErasures(t *testing.T) {
-	const before, later = 1_770_000_000_000, 1_770_000_001_000
+	const before, later = 1_770_000_000_000, 1_770_000_100_000
 	l := atLevel(t, erasure.Level)
 	imported := outcome("click", "other", "o")
 	imported.ImportID = "july"
@@ -91,6 +92,7 @@ func TestRestoreCarriesOutMissedErasures(t *testing.T) {
 	decide("t1", "stays", "other", "", before, 2)
 	decide("t1", "stays-later", "victim", "", later, 4)
 	decide("t1", "stays-import", "other", "july", later, 4)
+	log.Applied(decision.TimeOf(time.Now()), 0) // its clock agrees with the log
 	if err := away.m.Restore(l.snapshotOf()); err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +112,7 @@ func TestRestoreCarriesOutMissedErasures(t *testing.T) {
 	if bytes.Contains(logged, []byte("goes")) || bytes.Count(logged, []byte("stays")) != 5 {
 		t.Errorf("the log has\n%s\nwant the 5 records that stay", logged)
 	}
-	log.CatchUp(away.m.Erasures.After(0)) // as the next start does
+	log.Erase(away.m.Erasures.After(0)...) // as the next start does
 	if again, _ := filepath.Glob(filepath.Join(options.Dir, "*", "*")); len(again) != len(paths) {
 		t.Errorf("the erasures are taken again: %q", again)
 	}

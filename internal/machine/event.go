@@ -60,11 +60,10 @@ func (m *Machine) eventsDropped(ctx *entryContext, tenant string) {
 
 // refreshEvents publishes all events as they were restored.
 func (m *Machine) refreshEvents() {
-	m.Directory.events.Clear()
-	m.Events.Each(func(tenant string, v event.View) {
-		m.Directory.events.Store(tenant, v)
-		m.local.Changed(tenant)
-	})
+	next := map[string]event.View{}
+	m.Events.Each(func(tenant string, v event.View) { next[tenant] = v })
+	refill(&m.Directory.events, next)
+	m.Events.Each(func(tenant string, _ event.View) { m.local.Changed(tenant) })
 }
 
 // EventFigures returns how many events of all tenants are stored, and how many of

@@ -56,7 +56,7 @@ type Options struct {
 	Checker   Checker
 	Decisions *decisionlog.Log  // forgets tenants, customers and imports
 	Recorder  *monitor.Recorder // joins outcomes to the scores that this node served
-	Pending   *pending.Store    // forgets customers, and decisions that have their label
+	Pending   *pending.Store    // forgets customers (needs Decisions), and decisions that have their label
 	// Changed is called when a tenant has new events, and with "" when a part with a folder
 	// of its own, such as the webhooks, may have changed. It must not wait.
 	Changed func(tenant string)
@@ -176,6 +176,9 @@ func (m *Machine) Apply(e *cluster.Entry) cluster.Applied {
 	ctx := &entryContext{
 		index: index, at: decision.Time(e.At), steady: decision.Time(e.Steady),
 		batch: m.History.Begin(index, e.Steady), pending: actors.NewPending(),
+	}
+	if m.local.Decisions != nil {
+		m.local.Decisions.Applied(ctx.at, ctx.at-ctx.steady)
 	}
 	results := make([]any, len(e.Commands))
 	for i, c := range e.Commands {

@@ -86,3 +86,21 @@ func TestADecisionIsOneResponse(t *testing.T) {
 		}
 	}
 }
+
+// Silent decisions that are due while their family is missing are lost.
+func TestSilentFamiliesStayDuringARestore(t *testing.T) {
+	l := atLevel(t, command.Level)
+	without := atLevel(t, command.Level).snapshotOf()
+	l.create("a", decision.ContextualBandit, "family", `"cards"`)
+	with, families := l.snapshotOf(), l.m.Directory.SilentFamilies()
+	l.m.stopActors() // as a restore begins
+	if !families.Has("t1", "cards") {
+		t.Error("the family is missing during the restore")
+	}
+	if err := l.m.Restore(with); err != nil || !families.Has("t1", "cards") {
+		t.Errorf("the family is missing after the restore: %v", err)
+	}
+	if err := l.m.Restore(without); err != nil || families.Any() {
+		t.Errorf("the family outlives its model: %v", err)
+	}
+}

@@ -121,7 +121,7 @@ func (c *machineCapture) Release() { c.history.Release() }
 
 // Restore replaces everything by the snapshot, or by nothing without one. Until
 // a model's new actor is there, scores come from what its old one published
-// last.
+// last. The directory is never empty in between: background work reads it.
 func (m *Machine) Restore(src *snapshot.Source) error {
 	m.stopActors()
 	next, applied := state.New(m.Monitor), m.History.Applied()
@@ -138,7 +138,7 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 		return err
 	}
 	m.replaceState(next)
-	m.eraseMissed(applied)
+	m.eraseLocal(m.Erasures.After(applied)...)
 	models, err := state.ReadSection(src, state.SectionModels)
 	if err != nil {
 		return err
@@ -149,7 +149,6 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 	if err := m.restoreOptimizations(src); err != nil {
 		return fmt.Errorf("engine: restore the optimizations: %w", err)
 	}
-	m.refreshTenants()
 	m.refreshKeys()
 	m.refreshAudits()
 	m.refreshEvents()
@@ -177,7 +176,6 @@ func (m *Machine) stopActors() {
 	pending := actors.NewPending()
 	for _, t := range m.tenants {
 		for _, mr := range t.models {
-			m.Directory.silent.Count(t.ID, mr.spec, -1)
 			m.Directory.Readers.Count(t.ID, mr.ID, mr.spec, -1)
 			mr.Actor.Stop(pending)
 		}
@@ -199,6 +197,7 @@ func (m *Machine) restoreModels(s string, index uint64) error {
 	for _, t := range m.Catalogue.AllTenants() {
 		m.tenants[t.ID] = &tenantRuntime{Tenant: t, models: map[string]*Model{}}
 	}
+	m.refreshTenants() // before their models decide: a decision of an unknown tenant is dropped
 	records := m.Catalogue.AllModels()
 	restored := make([]*Model, len(records))
 	errs := make([]error, runtime.GOMAXPROCS(0)) // of as many goroutines: there may be 100 000 models
@@ -221,7 +220,7 @@ func (m *Machine) restoreModels(s string, index uint64) error {
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	m.Directory.models.Store(models)
+	m.Directory.replaceModels(models)
 	m.Directory.changes.Add(1)
 	m.refreshChampions()
 	return nil

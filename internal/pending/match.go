@@ -78,13 +78,8 @@ func (s *Store) mark(tenant uint32, tenantID, id string, f func(v view, flags *b
 	sh.each(hash, tenantID, id, f)
 }
 
-// Erase forgets the decisions of a customer: nothing of the customer stays in memory, and
+// EraseFunc forgets the decisions that erased names: nothing of the customer stays in memory, and
 // no silence is reported. It looks at every decision, some tenths of a second in all.
-func (s *Store) Erase(tenantID, customerID string) {
-	s.EraseFunc(func(t, c string, _ decision.Time) bool { return t == tenantID && c == customerID })
-}
-
-// EraseFunc is Erase for the decisions that erased names by their customer and time.
 func (s *Store) EraseFunc(erased func(tenantID, customerID string, at decision.Time) bool) {
 	for i := range s.shards {
 		sh := &s.shards[i]

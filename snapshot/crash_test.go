@@ -233,3 +233,15 @@ func crashConfig(unsynced int, seed uint64) (cfg crashCloneCfg) {
 	}
 	return cfg
 }
+
+// A node may finish a snapshot of its own and one from the leader at the same time.
+func TestTwoCommitsRemoveTheSameSnapshot(t *testing.T) {
+	fsys := newMemFS()
+	s := mustOpen(t, fsys)
+	must(t, write(fsys, s, 1))
+	ids, err := s.ids()
+	must(t, err)
+	must(t, s.remove(ids[0].name))
+	must(t, s.remove(ids[0].name))
+	checkSet(t, fsys, "afterwards", nil)
+}

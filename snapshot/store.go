@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -204,7 +205,9 @@ func (s *Store) remove(id string) error {
 		return nil // the next commit tries again
 	}
 	path := filepath.Join(s.dir, id)
-	if err := s.fs.Rename(path, path+tmpSuffix); err != nil {
+	if err := s.fs.Rename(path, path+tmpSuffix); errors.Is(err, os.ErrNotExist) {
+		return nil // two commits at a time both list it
+	} else if err != nil {
 		return err
 	}
 	if err := syncDir(s.fs, s.dir); err != nil {

@@ -21,7 +21,7 @@ type Digest = state.Digest
 // PendingDigest is a digest whose models are still answering.
 type PendingDigest struct {
 	Digest
-	models []capturedModel
+	models []state.CapturedModel
 	parts  []state.Captured
 }
 
@@ -60,13 +60,13 @@ func (p *PendingDigest) Wait(ctx context.Context) (Digest, error) {
 	d.Registry, d.Monitoring = fmt.Sprintf("%016x", registry.Sum64()), d.Parts[state.Monitoring]
 	for _, c := range p.models {
 		select {
-		case captured := <-c.state():
-			d.Models[c.id] = digestOf(captured)
+		case captured := <-c.State():
+			d.Models[c.ID] = digestOf(captured)
 			if captured.Outdated {
-				d.Outdated = append(d.Outdated, c.id)
+				d.Outdated = append(d.Outdated, c.ID)
 			}
 		case <-ctx.Done():
-			return d, decision.Errorf(decision.KindUnavailable, "model %s did not answer in time", c.id)
+			return d, decision.Errorf(decision.KindUnavailable, "model %s did not answer in time", c.ID)
 		}
 	}
 	return d, nil

@@ -266,11 +266,11 @@ func (m *Machine) stopOptimizations(ctx *entryContext, tenant string) {
 }
 
 // captureOptimizations asks every optimization for its state or for a fingerprint.
-func (m *Machine) captureOptimizations(what func(*actors.Optimization) <-chan actors.Captured) []capturedModel {
-	var all []capturedModel
+func (m *Machine) captureOptimizations(what func(*actors.Optimization) <-chan actors.Captured) []state.CapturedModel {
+	var all []state.CapturedModel
 	for _, rt := range m.serving {
-		state := what(rt.Actor)
-		all = append(all, capturedModel{rt.ID, func() <-chan actors.Captured { return state }})
+		captured := what(rt.Actor)
+		all = append(all, state.CapturedModel{ID: rt.ID, State: func() <-chan actors.Captured { return captured }})
 	}
 	return all
 }

@@ -1,13 +1,10 @@
 package machine
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
 	"runtime"
-	"slices"
-	"strings"
 	"sync"
 
 	"github.com/praetor-engine/praetor/actors"
@@ -16,7 +13,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/history"
 	"github.com/praetor-engine/praetor/internal/modelconfig"
 	"github.com/praetor-engine/praetor/internal/state"
-	"github.com/praetor-engine/praetor/internal/wire"
 	"github.com/praetor-engine/praetor/snapshot"
 )
 
@@ -24,13 +20,8 @@ import (
 type machineCapture struct {
 	parts        []state.Captured
 	history      *history.Capture
-	models       []capturedModel
-	observations []capturedModel
-}
-
-type capturedModel struct {
-	id    string
-	state func() <-chan actors.Captured
+	models       []state.CapturedModel
+	observations []state.CapturedModel
 }
 
 // Capture posts a marker into every mailbox and takes the rest by reference:
@@ -47,11 +38,11 @@ func (m *Machine) Capture(uint64) (cluster.Capture, error) {
 }
 
 // captureModels posts a marker into every mailbox.
-func (m *Machine) captureModels() []capturedModel {
-	var all []capturedModel
+func (m *Machine) captureModels() []state.CapturedModel {
+	var all []state.CapturedModel
 	for _, t := range m.tenants {
 		for _, mr := range t.models {
-			all = append(all, capturedModel{mr.ID, mr.Actor.Mark()})
+			all = append(all, state.CapturedModel{ID: mr.ID, State: mr.Actor.Mark()})
 		}
 	}
 	return all
@@ -63,7 +54,7 @@ func (c *machineCapture) Persist(w *snapshot.Writer) error {
 	for _, p := range c.parts {
 		form, err := p.Encode(nil)
 		if err == nil && (len(form) > 0 || !p.Later) {
-			err = writeSection(w, p.Name, func(w io.Writer) error { _, err := w.Write(form); return err })
+			err = state.WriteSection(w, p.Name, func(w io.Writer) error { _, err := w.Write(form); return err })
 		}
 		if err != nil {
 			return fmt.Errorf("engine: snapshot section %s: %w", p.Name, err)
@@ -73,11 +64,11 @@ func (c *machineCapture) Persist(w *snapshot.Writer) error {
 		name  string
 		write func(io.Writer) error
 	}{
-		{state.SectionModels, func(w io.Writer) error { return writeModels(w, c.models) }},
-		{state.SectionObservations, func(w io.Writer) error { return writeModels(w, c.observations) }},
+		{state.SectionModels, func(w io.Writer) error { return state.WriteModels(w, c.models) }},
+		{state.SectionObservations, func(w io.Writer) error { return state.WriteModels(w, c.observations) }},
 		{state.SectionSummaries, c.history.Encode},
 	} {
-		if err := writeSection(w, s.name, s.write); err != nil {
+		if err := state.WriteSection(w, s.name, s.write); err != nil {
 			return fmt.Errorf("engine: snapshot section %s: %w", s.name, err)
 		}
 	}
@@ -86,34 +77,6 @@ func (c *machineCapture) Persist(w *snapshot.Writer) error {
 		return err
 	}
 	return c.history.Checkpoint(dir)
-}
-
-func writeSection(w *snapshot.Writer, name string, write func(io.Writer) error) error {
-	section := w.Section(name)
-	buffered := bufio.NewWriterSize(section, 1<<20)
-	if err := write(buffered); err != nil {
-		_ = section.Close()
-		return err
-	}
-	if err := buffered.Flush(); err != nil {
-		_ = section.Close()
-		return err
-	}
-	return section.Close()
-}
-
-func writeModels(w io.Writer, models []capturedModel) error {
-	slices.SortFunc(models, func(a, b capturedModel) int { return strings.Compare(a.id, b.id) })
-	b := wire.AppendUvarint([]byte{state.ModelsVersion}, uint64(len(models)))
-	for _, m := range models {
-		b = state.AppendModel(b, m.id, <-m.state())
-		if _, err := w.Write(b); err != nil {
-			return err
-		}
-		b = b[:0]
-	}
-	_, err := w.Write(b)
-	return err
 }
 
 // Release gives the capture's memory back.

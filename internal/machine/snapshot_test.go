@@ -21,8 +21,8 @@ func TestRestoreWithoutOneModel(t *testing.T) {
 	l.create("good", decision.OnlineLearner)
 	l.apply(recordCommand(mixed(20)...))
 	damage := func(c *machineCapture) {
-		i := slices.IndexFunc(c.models, func(m capturedModel) bool { return m.id == "bad" })
-		<-c.models[i].state()
+		i := slices.IndexFunc(c.models, func(m state.CapturedModel) bool { return m.ID == "bad" })
+		<-c.models[i].State()
 		state := make(chan actors.Captured, 1)
 		state <- actors.Captured{State: []byte("no state"), Evidence: []byte("no evidence")}
 		c.models[i].state = func() <-chan actors.Captured { return state }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/praetor-engine/praetor/actors"
@@ -96,4 +97,40 @@ func ReadModels(s string) (map[string]actors.Initial, error) {
 		initials[b.ID] = b
 	}
 	return initials, r.Close()
+}
+
+// WriteSection writes a section of a snapshot.
+func WriteSection(w *snapshot.Writer, name string, write func(io.Writer) error) error {
+	section := w.Section(name)
+	buffered := bufio.NewWriterSize(section, 1<<20)
+	if err := write(buffered); err != nil {
+		_ = section.Close()
+		return err
+	}
+	if err := buffered.Flush(); err != nil {
+		_ = section.Close()
+		return err
+	}
+	return section.Close()
+}
+
+// CapturedModel is a model whose actor was asked for its state.
+type CapturedModel struct {
+	ID    string
+	State func() <-chan actors.Captured
+}
+
+// WriteModels writes what ReadModels reads, in the order of the ids.
+func WriteModels(w io.Writer, models []CapturedModel) error {
+	slices.SortFunc(models, func(a, b CapturedModel) int { return strings.Compare(a.ID, b.ID) })
+	b := wire.AppendUvarint([]byte{ModelsVersion}, uint64(len(models)))
+	for _, m := range models {
+		b = AppendModel(b, m.ID, <-m.State())
+		if _, err := w.Write(b); err != nil {
+			return err
+		}
+		b = b[:0]
+	}
+	_, err := w.Write(b)
+	return err
 }

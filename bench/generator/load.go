@@ -94,10 +94,11 @@ func (l *Load) Open(ctx context.Context, rate float64, d time.Duration) (Run, er
 		return Run{}, err
 	}
 	defer stop()
-	return l.open(ctx, rate, d)
+	return l.OpenCoarse(ctx, rate, d)
 }
 
-func (l *Load) open(ctx context.Context, rate float64, d time.Duration) (Run, error) {
+// OpenCoarse is Open with the usual timers, which are a millisecond late and cost less CPU.
+func (l *Load) OpenCoarse(ctx context.Context, rate float64, d time.Duration) (Run, error) {
 	interval := time.Duration(float64(time.Second) / rate)
 	var tickets atomic.Int64
 	var behind atomic.Bool

@@ -1,6 +1,7 @@
 package overload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,7 +36,7 @@ func (m *measurement) flood(ctx context.Context, n *nodes.Node, load generator.L
 	ctx, cancel := context.WithTimeoutCause(ctx, plan.For, over)
 	var watcher sync.WaitGroup
 	watcher.Go(func() { m.memory = watchMemory(ctx, n.Process().Pid(), plan.For/memorySamples) })
-	run, err := load.Open(ctx, plan.Times*m.before/bulkSize, plan.For)
+	run, err := load.OpenCoarse(ctx, plan.Times*m.before/bulkSize, plan.For)
 	cancel()
 	watcher.Wait()
 	if err != nil && !errors.Is(err, over) && !errors.Is(err, generator.ErrBehind) { // the report shows how little was offered
@@ -44,6 +45,7 @@ func (m *measurement) flood(ctx context.Context, n *nodes.Node, load generator.L
 	m.offered, m.goodput = float64(run.Requests*bulkSize)/plan.For.Seconds(), run.Rate()
 	for _, c := range clients {
 		m.slowest, m.failed = max(m.slowest, c.slowest), m.failed+c.failed
+		m.failure = cmp.Or(m.failure, c.failure)
 	}
 	return nil
 }
@@ -53,6 +55,7 @@ type client struct {
 	*generator.Conn
 	slowest time.Duration
 	failed  int64
+	failure string // the last one
 }
 
 func (c *client) Do(request []byte) (int, []byte, error) {
@@ -61,6 +64,7 @@ func (c *client) Do(request []byte) (int, []byte, error) {
 	c.slowest = max(c.slowest, time.Since(start))
 	if status != http.StatusOK && status != http.StatusServiceUnavailable && status != http.StatusTooManyRequests {
 		c.failed++
+		c.failure = generator.ErrStatus(status, body).Error()
 	}
 	return status, body, err
 }

@@ -40,6 +40,7 @@ type measurement struct {
 	offered, goodput float64
 	slowest          time.Duration // of the requests that were answered
 	failed           int64         // requests that were neither recorded nor refused
+	failure          string        // the answer to one of them
 	memory           []float64     // resident MiB, from the begin of the overload on
 	recovery         time.Duration
 }

@@ -44,6 +44,9 @@ func (m *measurement) report(plan Plan) *results.Report {
 	atLeast("goodput", "× capacity", m.goodput/m.before, leastGoodput)
 	show("goodput, by the later capacity", "×", m.goodput/m.after)
 	atMost("neither recorded nor refused", "requests", float64(m.failed), 0)
+	if m.failure != "" {
+		r.Notes = append(r.Notes, "neither recorded nor refused: "+m.failure)
+	}
 	show("slowest answer", "s", m.slowest.Seconds())
 	atMost("recovery", "s", m.recovery.Seconds(), mostRecovery.Seconds())
 	third := len(m.memory) / 3

@@ -25,7 +25,7 @@ func TestRestoreWithoutOneModel(t *testing.T) {
 		<-c.models[i].State()
 		state := make(chan actors.Captured, 1)
 		state <- actors.Captured{State: []byte("no state"), Evidence: []byte("no evidence")}
-		c.models[i].state = func() <-chan actors.Captured { return state }
+		c.models[i].State = func() <-chan actors.Captured { return state }
 	}
 
 	restored, damaged := newLogless(t), l.snapshotOf(damage)

@@ -160,6 +160,9 @@ func TestFlagsInBulk(t *testing.T) {
 	ask(200, a.service, `{"targetingKey":"w"}`, etag)
 	now = now.Add(flagsFresh)
 	ask(200, a.service, visitor, etag)
+	// An exposure of this millisecond has no weight yet, so the training needs an older one.
+	older, _ := seen(first.ID, `{"headline":"long","badge":true}`, 0, 1, 0, func(int) string { return "older" })
+	a.ingested("exposures", older)
 	a.must(200, post, "/api/v2/models/"+first.ModelID+"/train", a.editor, "")
 	a.must(200, patch, "/api/v2/optimizations/"+first.ID, a.editor, `{"status":"completed"}`)
 	ask(200, a.service, visitor, etag)

@@ -4,15 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"strconv"
 	"time"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/bench/generator"
+	"github.com/praetor-engine/praetor/bench/nodes"
 	"github.com/praetor-engine/praetor/bench/results"
 )
 
@@ -87,35 +86,6 @@ func (s *sizing) figure(name, unit string, value float64) {
 	s.report.Figures = append(s.report.Figures, results.Figure{Name: name, Unit: unit, Value: results.Summarize([]float64{value})})
 }
 
-// disk returns the bytes of the data directory; a file with several names counts once.
-func (s *sizing) disk() (total float64, err error) {
-	var seen []fs.FileInfo
-	err = filepath.WalkDir(s.engine.Data, func(path string, d fs.DirEntry, err error) error {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil // merged into another meanwhile
-		}
-		if err != nil || !d.Type().IsRegular() {
-			return err
-		}
-		info, err := os.Stat(path)
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		for _, other := range seen {
-			if os.SameFile(info, other) {
-				return nil
-			}
-		}
-		seen = append(seen, info)
-		total += float64(info.Size())
-		return nil
-	})
-	return total, err
-}
-
 func (s *sizing) idle(ctx context.Context) error {
 	live, err := s.engine.live(ctx)
 	s.figure("a node without anything", "MB of memory", live/1e6)
@@ -148,7 +118,7 @@ func (s *sizing) outcomes(ctx context.Context, n int, of func(i int) (customer, 
 // customers measures a customer with one offer, and each further offer. Those of models are
 // others.
 func (s *sizing) customers(ctx context.Context) error {
-	before, err := s.disk()
+	before, err := nodes.DiskBytes(s.engine.Data)
 	if err != nil {
 		return err
 	}
@@ -166,7 +136,7 @@ func (s *sizing) customers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	after, err := s.disk()
+	after, err := nodes.DiskBytes(s.engine.Data)
 	s.figure("a customer with an outcome", "bytes of memory", first/float64(s.Customers))
 	s.figure("each further offer that the customer answered", "bytes of memory", more/float64(s.Customers*(offersEach-1)))
 	s.figure("an outcome", "bytes of disk", (after-before)/float64(s.Customers*offersEach))

@@ -3,16 +3,12 @@
 package soak
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net/http"
 	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -38,14 +34,15 @@ const (
 	model     = "next-offer"
 	// window is how long decisions wait for outcomes: memory for them is bounded soon.
 	window = "10s"
-	// steadyGrowth is by how much what should be constant may grow from the first quarter of
-	// the time to the last.
-	steadyGrowth = 1.2
+	// filling is how many decisions are answered before the time starts: a tenant remembers
+	// so many (labels.MaxDecisions), and no flag lowers that.
+	filling      = 1 << 20
+	bulkSize     = 1 << 9
 	readyTimeout = 2 * time.Minute
 )
 
-// health is what is looked at between faults.
-type health struct{ heap, goroutines, files, outcomes float64 }
+// flags lower the bounds, so that all is full from the start. What grows then has no bound.
+var flags = []string{"--log-level=error", "--max-history-rows=20000", "--max-answer-bytes=4194304"}
 
 // soak is a cluster with its load.
 type soak struct {
@@ -63,7 +60,7 @@ type soak struct {
 func Run(ctx context.Context, command []string, dir string, plan Plan, progress io.Writer) (_ *results.Report, err error) {
 	r := &results.Report{
 		Name: "soak: three nodes under load, with a fault again and again",
-		Method: fmt.Sprintf("%v; %.0f decisions a second of a contextual_bandit by %d customers, each with its outcome; every %v a node is killed, restarted or stopped for a while, and a model is trained; looked at is the node that is never restarted",
+		Method: fmt.Sprintf("%v, with all bounds reached before; %.0f decisions a second of a contextual_bandit by %d customers, each with its outcome; every %v a node is killed, restarted or stopped for a while, and a model is trained; looked at is the node that is never restarted",
 			plan.For, plan.Rate, customers, plan.Every),
 	}
 	if dir, err = os.MkdirTemp(dir, "praetor-soak-"); err != nil {
@@ -78,7 +75,7 @@ func Run(ctx context.Context, command []string, dir string, plan Plan, progress 
 		return nil, err
 	}
 	s.Cluster, err = nodes.New(nodes.Config{
-		Command: command, Flags: []string{"--log-level=error"}, Dir: dir, Places: []nodes.Place{{Flags: []string{"--admin-listen=" + s.profiler}}, {}, {}},
+		Command: command, Flags: flags, Dir: dir, Places: []nodes.Place{{Flags: []string{"--admin-listen=" + s.profiler}}, {}, {}},
 	})
 	if err != nil {
 		return nil, err
@@ -90,17 +87,17 @@ func Run(ctx context.Context, command []string, dir string, plan Plan, progress 
 	return r, s.run(ctx, r, progress)
 }
 
-// begin starts the nodes and makes the model.
+// begin starts the nodes, makes the model and fills what has a bound.
 func (s *soak) begin(ctx context.Context) (err error) {
 	if err := s.Start(ctx); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	ready, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	if err := s.AwaitReady(ctx); err != nil {
+	if err := s.AwaitReady(ready); err != nil {
 		return err
 	}
-	leader, err := s.AwaitLeader(ctx)
+	leader, err := s.AwaitLeader(ready)
 	if err != nil {
 		return err
 	}
@@ -112,11 +109,32 @@ func (s *soak) begin(ctx context.Context) (err error) {
 		return err
 	}
 	defer c.Close()
+	if err := fill(ctx, c); err != nil {
+		return err
+	}
 	_, err = c.Models.Create(ctx, api.NewModel{
 		Key: model, Name: model, ModelType: "contextual_bandit", Status: "active",
 		LearningConfig: map[string]any{"reward": map[string]any{"window": window, "silence": "ignore"}},
 	})
 	return err
+}
+
+// fill sends outcomes until the history, the idempotency keys and the answered decisions are full.
+func fill(ctx context.Context, c *client.Client) error {
+	outcomes := make([]api.Outcome, bulkSize)
+	for from := 0; from < filling; from += bulkSize {
+		for i := range outcomes {
+			outcomes[i] = api.Outcome{CustomerID: fmt.Sprint("C", (from+i)%customers), DecisionID: fmt.Sprint("earlier-", from+i), OfferID: "a", Outcome: "dismiss"}
+		}
+		recorded, err := c.RespondBulk(ctx, outcomes)
+		if err != nil {
+			return err
+		}
+		if recorded.Failed > 0 {
+			return fmt.Errorf("soak: an outcome was not recorded: %+v", recorded.Errors[0])
+		}
+	}
+	return nil
 }
 
 func (s *soak) run(ctx context.Context, r *results.Report, progress io.Writer) error {
@@ -136,11 +154,16 @@ func (s *soak) run(ctx context.Context, r *results.Report, progress io.Writer) e
 			return err
 		}
 		seen = append(seen, h)
-		_, _ = fmt.Fprintf(progress, "  %v: %d outcomes; live heap %.1f MB, %.0f goroutines, %.0f files\n", time.Since(began).Round(time.Second), s.acked.Load(), h.heap/1e6, h.goroutines, h.files)
+		_, _ = fmt.Fprintf(progress, "  %v: %d outcomes; %v\n", time.Since(began).Round(time.Second), s.acked.Load(), h)
 	}
 	stop()
 	load.Wait()
-	s.report(r, seen)
+	r.Figures = append(r.Figures, figure("faults", "", float64(len(seen))), figure("outcomes acknowledged", "outcomes", float64(s.acked.Load())))
+	reportGrowth(r, seen)
+	s.refused.Range(func(what, _ any) bool {
+		r.Notes = append(r.Notes, what.(string))
+		return true
+	})
 	return s.compare(ctx, r)
 }
 
@@ -253,78 +276,6 @@ func (s *soak) note(ctx context.Context, call string, err error) {
 	}
 }
 
-// look asks the first node. Its memory is what two collections leave: what the first one
-// finalizes, the second one frees.
-func (s *soak) look(ctx context.Context) (h health, err error) {
-	h.outcomes = float64(s.acked.Load())
-	for range 2 {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.profiler+"/debug/pprof/heap?gc=1", nil)
-		if err != nil {
-			return h, err
-		}
-		res, err := http.DefaultClient.Do(req)
-		if err != nil {
-			return h, err
-		}
-		_, err = io.Copy(io.Discard, res.Body)
-		if err = errors.Join(err, res.Body.Close()); err != nil {
-			return h, err
-		}
-	}
-	a, err := s.Nodes[0].Do(ctx, nodes.Request{Method: http.MethodGet, Path: "/metrics"})
-	if err != nil {
-		return h, err
-	}
-	figures := map[string]*float64{"go_memstats_heap_alloc_bytes": &h.heap, "go_goroutines": &h.goroutines, "process_open_fds": &h.files}
-	for lines := bufio.NewScanner(bytes.NewReader(a.Body)); lines.Scan(); {
-		name, value, _ := strings.Cut(lines.Text(), " ")
-		if f := figures[name]; f != nil {
-			if *f, err = strconv.ParseFloat(value, 64); err != nil {
-				return h, fmt.Errorf("soak: metric %s: %w", name, err)
-			}
-			delete(figures, name)
-		}
-	}
-	if len(figures) > 0 {
-		return h, fmt.Errorf("soak: the node has not all metrics: %s", &a)
-	}
-	return h, nil
-}
-
-// report compares the last quarter of the time with the first.
-func (s *soak) report(r *results.Report, seen []health) {
-	quarter := max(1, len(seen)/4)
-	median := func(part []health, of func(health) float64) float64 {
-		var values []float64
-		for _, h := range part {
-			values = append(values, of(h))
-		}
-		return results.Summarize(values).Median
-	}
-	growth := func(of func(health) float64) (first, last float64) {
-		return median(seen[:quarter], of), median(seen[len(seen)-quarter:], of)
-	}
-	figure := func(name, unit string, value, atMost float64) {
-		r.Figures = append(r.Figures, results.Figure{Name: name, Unit: unit, Value: results.Summarize([]float64{value}), AtMost: atMost})
-	}
-	heap, heapLast := growth(func(h health) float64 { return h.heap })
-	outcomes, outcomesLast := growth(func(h health) float64 { return h.outcomes })
-	routines, routinesLast := growth(func(h health) float64 { return h.goroutines })
-	files, filesLast := growth(func(h health) float64 { return h.files })
-	figure("outcomes acknowledged", "outcomes", float64(s.acked.Load()), 0)
-	figure("live heap, first quarter", "MB", heap/1e6, 0)
-	figure("live heap, last quarter", "MB", heapLast/1e6, 0)
-	if outcomesLast > outcomes {
-		figure("live heap grown for each outcome", "bytes", (heapLast-heap)/(outcomesLast-outcomes), 0)
-	}
-	figure("goroutines, last quarter / first", "", routinesLast/routines, steadyGrowth)
-	figure("open files, last quarter / first", "", filesLast/files, steadyGrowth)
-	s.refused.Range(func(what, _ any) bool {
-		r.Notes = append(r.Notes, what.(string))
-		return true
-	})
-}
-
 // compare counts on every node what was acknowledged.
 func (s *soak) compare(ctx context.Context, r *results.Report) error {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
@@ -332,21 +283,19 @@ func (s *soak) compare(ctx context.Context, r *results.Report) error {
 	if err := s.AwaitReady(ctx); err != nil {
 		return err
 	}
-	least := s.acked.Load()
+	least := filling + s.acked.Load()
 	most := least + s.doubts.Load()
 	for _, n := range s.Nodes {
-		c, err := client.New(client.DefaultConfig("http://"+n.Addr, s.key))
-		if err != nil {
-			return err
-		}
-		err = nodes.Await(ctx, func(ctx context.Context) error {
-			page, err := c.Interactions(ctx, client.ListOptions{Limit: 1})
-			if got := page.Pagination.Total; err == nil && (got < least || got > most) {
-				err = fmt.Errorf("%s has %d outcomes, want %d to %d", n.ID(), got, least, most)
+		err := nodes.Await(ctx, func(ctx context.Context) error {
+			m, err := metrics(ctx, n, "praetor_interactions", "praetor_interactions_dropped_total")
+			if err != nil {
+				return err
 			}
-			return err
+			if got := int64(m[0] + m[1]); got < least || got > most {
+				return fmt.Errorf("%s has recorded %d outcomes, want %d to %d", n.ID(), got, least, most)
+			}
+			return nil
 		})
-		c.Close()
 		if err != nil {
 			r.Faults = append(r.Faults, err.Error())
 		}

@@ -110,7 +110,7 @@ type Config struct {
 	SnapshotInterval time.Duration
 	// TrailingEntries stay in the log before the newest snapshot, so that followers can catch
 	// up; at least 2 × SnapshotEntries. What the older of the retained snapshots needs stays
-	// in any case.
+	// in any case, and only that when the log has more than 128 KiB for each of them.
 	TrailingEntries uint64
 	RetainSnapshots int // at least 2, so that one damaged snapshot is survived
 
@@ -146,6 +146,8 @@ type Config struct {
 	faults func(raft.LogStore) raft.LogStore
 }
 
+const defaultGroupBytes = 128 << 10
+
 // DefaultConfig returns the configuration of a node alone, without its id and its data
 // directory.
 func DefaultConfig() Config {
@@ -167,7 +169,7 @@ func DefaultConfig() Config {
 		// about one append; a lone client never waits for it. With 64 clients entries had 60
 		// commands, and 37 with a delay of 300 µs.
 		AppendEntries:   logstore.CachedRecords,
-		GroupBytes:      128 << 10,
+		GroupBytes:      defaultGroupBytes,
 		GroupDelay:      time.Millisecond,
 		InFlight:        4,
 		MaxPending:      1 << 16,

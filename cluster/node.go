@@ -154,11 +154,30 @@ func (n *Node) Snapshot(ctx context.Context) error {
 	if n.fsm.entries.Load() == 0 {
 		return nil
 	}
+	if err := n.boundTrailing(); err != nil {
+		return fmt.Errorf("take a snapshot: %w", err)
+	}
 	err := n.await(ctx, "take a snapshot", func() raft.Future { return n.raft.Snapshot() })
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
 		return nil
 	}
 	return err
+}
+
+// boundTrailing sets how many entries the next compaction leaves. Raft counts entries only, and
+// one command may have many megabytes. A log that is larger than TrailingEntries full groups is
+// cut back to the older snapshot.
+func (n *Node) boundTrailing() error {
+	size, err := n.dir.Log.Bytes()
+	if err != nil {
+		return err
+	}
+	c := n.raft.ReloadableConfig()
+	if c.TrailingLogs = n.cfg.TrailingEntries; uint64(size)/defaultGroupBytes > c.TrailingLogs {
+		// Not zero: to the log store, a deletion up to the end is no compaction.
+		c.TrailingLogs = min(c.TrailingLogs, max(n.fsm.entries.Load(), 1))
+	}
+	return n.raft.ReloadConfig(c)
 }
 
 // await waits for one of Raft's futures. Even the call that returns it may block.

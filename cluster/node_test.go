@@ -163,6 +163,31 @@ func TestCompactionKeepsTheOlderSnapshot(t *testing.T) {
 	}
 }
 
+// A few large entries, such as imported models, are cut although they are not yet TrailingEntries.
+func TestLargeEntriesAreCut(t *testing.T) {
+	cfg := testConfig(t)
+	cfg.SnapshotEntries, cfg.TrailingEntries = 16, 32
+	n := open(t, cfg, &counter{})
+	ready(t, n)
+	firstAfter := func(snapshots, size int) uint64 {
+		for range snapshots {
+			propose(t, n, strings.Repeat("x", size))
+			must(t, n.Snapshot(t.Context()))
+		}
+		first, err := n.dir.Log.FirstIndex()
+		must(t, err)
+		return first
+	}
+	if first := firstAfter(4, 100); first != 1 {
+		t.Errorf("got a log from %d after small entries, want all of it", first)
+	}
+	if first := firstAfter(4, 2<<20); first == 1 {
+		t.Error("got the whole log after 8 MiB in four entries, want it cut")
+	}
+	shut(t, n)
+	ready(t, open(t, cfg, &counter{}))
+}
+
 func TestGroupCommitOnARealLog(t *testing.T) {
 	const proposals = 200
 	hold := make(chan struct{})

@@ -37,6 +37,8 @@ CONCURRENT := ./actors/... ./cluster/... ./httpapi/... ./snapshot/... ./internal
   ./internal/summaries/... ./internal/decisionlog/... ./internal/endpoint/... ./internal/mlclient/... ./internal/warehouse/postgres/... ./internal/part/...
 SHARED := ./internal/learn/... ./internal/evidence/... ./internal/experiment/... ./internal/monitor/...
 FUZZTIME ?= 10s
+# Of `make vulncheck`: the database, or a directory with its OSV files.
+VULNDB ?= https://vuln.go.dev
 
 .DEFAULT_GOAL := help
 .PHONY: help build run cluster demo coming-from test race fuzz lint release bench bench-quick peers rolling chaos chaos-brief parity adaptive regret policies learners mlworker clean
@@ -81,8 +83,8 @@ lint: $(TOOLS)/staticcheck $(TOOLS)/deadcode ## gofmt, go vet, staticcheck, func
 	@dead=$$($(TOOLS)/deadcode -tags hashicorpmetrics -test ./...); if [ -n "$$dead" ]; then echo "$$dead"; exit 1; fi
 
 .PHONY: vulncheck
-vulncheck: $(TOOLS)/govulncheck ## look for known vulnerabilities in what the code calls; needs the internet
-	$(TOOLS)/govulncheck -tags hashicorpmetrics ./...
+vulncheck: $(TOOLS)/govulncheck ## look for known vulnerabilities in what the code calls; needs the internet, or VULNDB=file:///DIR
+	$(TOOLS)/govulncheck -db $(VULNDB) -tags hashicorpmetrics ./...
 
 $(TOOLS)/govulncheck:
 	GOBIN=$(TOOLS) GOFLAGS= $(GO) install golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK_VERSION)

@@ -284,9 +284,13 @@ func (c *conn) seen(r *call) uint64 {
 }
 
 // wrote notes where a write is in the log.
-func (c *conn) wrote(r *call, index uint64) {
+func (c *conn) wrote(r *call, resp *http.Response) {
+	index, _ := strconv.ParseUint(resp.Header.Get("X-Applied-Index"), 10, 64) // absent is 0
 	if r.appliedIndex != nil {
 		*r.appliedIndex = index
+	}
+	if resp.Header.Get("X-Stale") != "" { // a read: the index is that node's, and others may not have it
+		return
 	}
 	raise(&c.written, index)
 	if !r.keyed && !r.once {
@@ -352,7 +356,7 @@ func (c *conn) download(ctx context.Context, r call, opts []Option, w io.Writer)
 		}
 		return readError(&r, resp, answer)
 	}
-	c.wrote(&r, appliedIndex(resp))
+	c.wrote(&r, resp)
 	if _, err := io.Copy(w, resp.Body); err != nil {
 		return fmt.Errorf("client: %s %s: %w", r.method, r.path, err)
 	}
@@ -382,14 +386,8 @@ func (c *conn) once(ctx context.Context, at uint32, r *call, body []byte) (answe
 	if resp.StatusCode < 200 || resp.StatusCode > 299 {
 		return nil, readError(r, resp, answer), nil
 	}
-	c.wrote(r, appliedIndex(resp))
+	c.wrote(r, resp)
 	return answer, nil, nil
-}
-
-// appliedIndex is where in the log an answer's write is, 0 of others.
-func appliedIndex(resp *http.Response) uint64 {
-	index, _ := strconv.ParseUint(resp.Header.Get("X-Applied-Index"), 10, 64) // absent is 0
-	return index
 }
 
 // maxAnswer bounds an answer in memory: an import's size limit of the server.

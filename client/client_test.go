@@ -670,6 +670,18 @@ func TestOptionsBecomeHeaders(t *testing.T) {
 	equal(t, index, uint64(42))
 }
 
+// Without a leader a node names its own index. Another node may not get there until there is one.
+func TestAStaleAnswerIsNoOwnWrite(t *testing.T) {
+	stale := answer{status: 200, header: map[string]string{"X-Applied-Index": "42", "X-Stale": "true"}, body: "{}"}
+	c, asked := serve(t, stale, stale)
+	for range 2 {
+		if _, err := c.ScoreOfferSet(t.Context(), "m", api.OfferSet{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	equal(t, (*asked)[1].header.Get("X-Min-Index"), "")
+}
+
 func TestTenantHeaderAndBasePath(t *testing.T) {
 	var uri, tenant string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -50,7 +50,7 @@ class _Awaitable(Generic[P, T]):
 
 def _session(url: str | Sequence[str] | None, key: str | None, retries: int, tenant: str | None) -> Session:
     url = url or os.environ.get("PRAETOR_URL") or "http://127.0.0.1:8080"
-    nodes = [url] if isinstance(url, str) else list(url)
+    nodes = [node.strip() for node in url.split(",")] if isinstance(url, str) else list(url)
     for node in nodes:
         if not node.startswith(("http://", "https://")):
             raise ValueError(f"url: got {node!r}, want one like http://127.0.0.1:8080")
@@ -61,7 +61,7 @@ def _session(url: str | Sequence[str] | None, key: str | None, retries: int, ten
 class Client:
     """A client that waits for its answers. It is safe to use from several threads.
 
-    url: a node, or several nodes of one cluster; PRAETOR_URL unless given.
+    url: a node, or several nodes of one cluster, as a list or with commas; PRAETOR_URL unless given.
     key: an API key; PRAETOR_KEY unless given.
     timeout: seconds for each try; there is one try and up to `retries` more.
     """

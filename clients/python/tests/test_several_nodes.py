@@ -23,6 +23,12 @@ def test_a_call_without_a_further_try_leaves_the_node() -> None:
     assert client.score("m").score == 0.5
 
 
+def test_the_variable_may_have_several_nodes(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PRAETOR_URL", ", ".join(NODES))
+    client = Client(key="prk_test", retries=1, transport=httpx.MockTransport(answer))
+    assert client.score("m").score == 0.5
+
+
 def test_many_calls_leave_the_node_together() -> None:
     waiting = 0
     all_wait = asyncio.Event()

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"strconv"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -181,7 +180,7 @@ func (rq *request) authorisePublic() error {
 // connection of their own, for MinIndexWait.
 func (rq *request) catchUp(minIndex []byte) bool {
 	g := rq.server.gate
-	index, err := strconv.ParseUint(string(minIndex), 10, 64)
+	index, err := rq.server.logIndex(minIndex)
 	if err != nil || g.AppliedIndex() >= index {
 		return false
 	}

@@ -69,6 +69,8 @@ func (g *fakeGate) Stale() bool { return g.stale.Load() }
 
 func (g *fakeGate) AppliedIndex() uint64 { return g.applied.Load() }
 
+func (g *fakeGate) Lead() uint64 { return 0 }
+
 func (g *fakeGate) Barrier(context.Context) error {
 	if g.barrier == nil {
 		g.caught.Store(true)

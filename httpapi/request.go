@@ -282,7 +282,11 @@ func (rq *request) page() (p core.Page, err error) {
 }
 
 // wrote notes where a write went, for X-Applied-Index.
-func (rq *request) wrote(r core.Receipt) { rq.appliedIndex = r.Index }
+func (rq *request) wrote(r core.Receipt) {
+	if rq.appliedIndex = r.Index; r.Index > 0 {
+		rq.appliedIndex += rq.server.gate.Lead()
+	}
+}
 
 // reply answers with v as JSON.
 func (rq *request) reply(status int, v any) error {

@@ -213,7 +213,7 @@ func (rq *request) awaitIndex(minIndex []byte) (awaited bool, err error) {
 		return false, nil
 	}
 	if len(minIndex) > 0 {
-		index, err := strconv.ParseUint(string(minIndex), 10, 64)
+		index, err := s.logIndex(minIndex)
 		if err != nil {
 			return false, decision.Invalid("X-Min-Index", "must be a log index, got %q", clip(string(minIndex)))
 		}
@@ -237,6 +237,12 @@ func (rq *request) awaitIndex(minIndex []byte) (awaited bool, err error) {
 		return false, decision.Invalid("consistency", "must be strong or local, got %q", clip(v))
 	}
 	return true, rq.barrier()
+}
+
+// logIndex reads X-Min-Index as an index of this cluster's log.
+func (s *Server) logIndex(minIndex []byte) (uint64, error) {
+	index, err := strconv.ParseUint(string(minIndex), 10, 64)
+	return index - min(index, s.gate.Lead()), err
 }
 
 // barrier waits until this node has applied everything that was acknowledged
@@ -348,7 +354,7 @@ func (rq *request) send(ctx *fasthttp.RequestCtx) (streams bool) {
 	index := rq.appliedIndex
 	if !rq.route.write && !rq.route.idle && rq.server.gate.Stale() {
 		h.SetCanonical(headerStale, valueTrue)
-		index = rq.server.gate.AppliedIndex()
+		index = rq.server.gate.AppliedIndex() + rq.server.gate.Lead()
 	}
 	if index > 0 {
 		var digits [20]byte

@@ -35,6 +35,7 @@ type gate interface {
 	Serving() error     // to score
 	Stale() bool
 	AppliedIndex() uint64
+	Lead() uint64 // of the indexes in headers over the log's
 	WaitApplied(ctx context.Context, index uint64) error
 	Barrier(ctx context.Context) error
 }

@@ -227,3 +227,33 @@ func TestLateUndo(t *testing.T) {
 		}
 	}
 }
+
+// A client sends the index of its last write with each read. The new cell's log may be far shorter.
+func TestAClientGoesOnInAYoungerCell(t *testing.T) {
+	var urls [2]string
+	for i := range urls {
+		config := defaults(t)
+		config.OperatorKey = operatorKey
+		urls[i] = start(t, config).URL()
+	}
+	models, key := prepare(t, urls[0])
+	here, there := newClient(t, urls[0], key, ""), newClient(t, urls[1], key, "")
+	var before, after uint64
+	for i := range 50 {
+		if _, err := here.Models.Update(t.Context(), models["bayesian"], map[string]any{"name": fmt.Sprint(i)}, client.AppliedIndex(&before)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := stepped(t, "acme", urls[0], urls[1], func(int) error { return nil }).Run(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := there.Models.Get(t.Context(), models["bayesian"], client.MinIndex(before)); err != nil {
+		t.Errorf("a read with the index of the old cell = %v", err)
+	}
+	if _, err := there.Models.Update(t.Context(), models["bayesian"], map[string]any{"name": "moved"}, client.AppliedIndex(&after)); err != nil || after <= before {
+		t.Errorf("a write in the new cell = index %d, %v, want an index above %d", after, err, before)
+	}
+	if m, err := there.Models.Get(t.Context(), models["bayesian"]); err != nil || m.Name != "moved" {
+		t.Errorf("a read of the own write = %q, %v", m.Name, err)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/rs/zerolog"
 
@@ -48,7 +49,12 @@ type Machine struct {
 	log       zerolog.Logger
 	serving   map[uint64]*Optimization
 	commands  map[command.Kind]declared
+	lead      atomic.Uint64 // the catalogue's, for Lead
 }
+
+// Lead returns by how much positions run ahead of the log's index, since a tenant came from a
+// cluster with a longer log. It is safe from any goroutine.
+func (m *Machine) Lead() uint64 { return m.lead.Load() }
 
 // Options is what one node has and the others need not have: what applying a
 // command reports. Every field may be nil, as in a replay.

@@ -92,6 +92,7 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 		m.Monitor.Replace(nil)
 		m.replaceState(next)
 		m.Directory.clear()
+		m.lead.Store(0)
 		return m.History.Restore("", nil)
 	}
 	if err := state.RestoreHistory(m.History, src); err != nil {
@@ -116,6 +117,7 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 	m.refreshAudits()
 	m.refreshEvents()
 	m.refreshPepper()
+	m.lead.Store(m.Catalogue.Lead) // last: it lets reads through that waited for an index
 	return nil
 }
 

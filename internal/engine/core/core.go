@@ -75,6 +75,10 @@ func (c *Core) Stale() bool { return c.Node.Stale() }
 // AppliedIndex returns the log index up to which everything is visible to reads.
 func (c *Core) AppliedIndex() uint64 { return c.Node.AppliedIndex() }
 
+// Lead returns by how much the indexes that clients see are above the log's. They go on from
+// those of the cluster that a tenant came from, as its clients still send these.
+func (c *Core) Lead() uint64 { return c.Machine.Lead() }
+
 // WaitApplied returns when everything up to the log index is visible, or ctx
 // ends.
 func (c *Core) WaitApplied(ctx context.Context, index uint64) error {

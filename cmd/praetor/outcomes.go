@@ -32,8 +32,11 @@ type outcomesImport struct {
 	ImportID   string `placeholder:"NAME" help:"Name of the import, to undo it by; that of the file unless given."`
 }
 
-// importBatch is how many outcomes one request has.
-const importBatch = 500
+// What one request has at most. The engine takes bodies of 1 MiB by default.
+const (
+	importBatch = 500
+	importBytes = 1_000_000
+)
 
 // importSummary is what the command prints.
 type importSummary struct {
@@ -106,7 +109,7 @@ func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.
 	lines.Buffer(nil, 1<<20)
 	var batch []api.Outcome
 	var numbers []int
-	first := true
+	first, size := true, 0
 	flush := func() error {
 		if len(batch) == 0 {
 			return nil
@@ -123,11 +126,11 @@ func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.
 			}
 			sum.refuse(numbers[e.Index], e.Error.Message)
 		}
-		batch, numbers, first = batch[:0], numbers[:0], false
+		batch, numbers, first, size = batch[:0], numbers[:0], false, 0
 		return nil
 	}
 	for number := 1; lines.Scan(); number++ {
-		line := bytes.TrimSpace(lines.Bytes())
+		line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff"))) // Windows begins files with a byte order mark
 		if len(line) == 0 {
 			continue
 		}
@@ -142,7 +145,14 @@ func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.
 		if o.IdempotencyKey == "" {
 			o.IdempotencyKey = prefix + strconv.Itoa(number)
 		}
-		batch, numbers = append(batch, o), append(numbers, number)
+		sent, err := json.Marshal(o) // may be longer than the line
+		if err == nil && size+len(sent) > importBytes {
+			err = flush()
+		}
+		if err != nil {
+			return err
+		}
+		batch, numbers, size = append(batch, o), append(numbers, number), size+len(sent)
 		if first || len(batch) == importBatch {
 			if err := flush(); err != nil {
 				return err

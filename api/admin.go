@@ -9,9 +9,10 @@ type Tenant struct {
 	ID        string `json:"id"`
 	Name      string `json:"name"`
 	CreatedAt Time   `json:"createdAt"`
-	// Of a sandbox: the tenant that made it, and when it is deleted.
+	// Of a sandbox: the tenant that made it, when it is deleted, and the id of the key that made it.
 	SandboxOf string `json:"sandboxOf,omitempty"`
 	ExpiresAt Time   `json:"expiresAt,omitempty"`
+	MadeBy    string `json:"madeBy,omitempty"`
 	// Of one that moves between two clusters: copying, leaving, left, arriving or entering, and
 	// until when it waits to be moved on.
 	Place string `json:"place,omitempty"`

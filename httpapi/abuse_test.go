@@ -83,6 +83,32 @@ func TestAbsurdValuesAreRefused(t *testing.T) {
 	}
 }
 
+// The sandbox's admin can make more keys; they end too.
+func TestASandboxEndsWithTheKeyThatMadeIt(t *testing.T) {
+	a := startAPI(t)
+	var maker, sandbox, second, other, operators struct{ ID, TenantID, Key, ExpiresAt string }
+	end := decision.TimeOf(time.Now().Add(time.Hour))
+	a.must(201, post, "/api/v1/api-keys", a.admin, fmt.Sprintf(`{"name":"guest","role":"editor","expiresAt":%q}`, end)).into(t, &maker)
+	a.must(201, post, "/api/v1/sandboxes", maker.Key, "").into(t, &sandbox)
+	a.must(201, post, "/api/v1/api-keys", sandbox.Key, `{"name":"second","role":"admin"}`).into(t, &second)
+	a.must(201, post, "/api/v1/sandboxes", a.editor, "").into(t, &other)
+	a.must(201, post, "/api/v1/sandboxes", operatorKey, "", "X-Tenant-Id: acme").into(t, &operators)
+	access := a.Server.engine.Access
+	for _, key := range []string{sandbox.Key, second.Key} {
+		if p, ok := access.Authenticate([]byte(key)); !ok || p.ExpiresAt != end {
+			t.Errorf("got a key that ends at %s, %v, want %s as its maker", p.ExpiresAt, ok, end)
+		}
+	}
+	a.must(204, remove, "/api/v1/api-keys/"+maker.ID, a.admin, "")
+	a.must(401, get, "/api/v1/me", sandbox.Key, "")
+	a.must(401, get, "/api/v1/me", second.Key, "")
+	if access.EndSandboxes(t.Context(), decision.TimeOf(time.Now())); access.TenantExists(sandbox.TenantID) {
+		t.Error("the sandbox of a revoked key is not deleted")
+	}
+	a.must(200, get, "/api/v1/me", other.Key, "")
+	a.must(200, get, "/api/v1/me", operators.Key, "")
+}
+
 func TestSandboxesEndWithTheirTenant(t *testing.T) {
 	a := startAPI(t)
 	var sandbox struct{ Key string }

@@ -2609,7 +2609,7 @@ paths:
       summary: Make a tenant to try things out in
       description: |
         It is empty and a tenant of its own: outcomes in it teach no model of this tenant. The key in the answer is an admin's key to it, and is shown this once. After 24 hours it is
-        deleted with all that it has. A tenant may have 20; a sandbox has none.
+        deleted with all that it has. It ends sooner, with all its keys, when the key that made it expires or is revoked. A tenant may have 20; a sandbox has none.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -6396,6 +6396,7 @@ components:
         createdAt: {$ref: "#/components/schemas/Time"}
         sandboxOf: {type: string, description: "of a sandbox: the tenant that made it"}
         expiresAt: {type: string, format: date-time, description: "of a sandbox: when it is deleted"}
+        madeBy: {type: string, description: "of a sandbox: the id of the API key that made it"}
         place: {type: string, enum: [copying, leaving, left, arriving, entering], description: "of a tenant that moves to another cluster, or from one"}
         until: {type: string, format: date-time, description: "when it is at home again unless somebody moves it on"}
         attempt: {type: string, description: the last attempt to move it}

@@ -294,16 +294,37 @@ func (c *Catalogue) Key(tenantID, id string) (Key, bool) {
 	return Key{}, false
 }
 
-// Principals returns the owner of every key by its hash.
+// Orphaned reports whether a sandbox has lost the tenant or the key that made it.
+func (s *Sandbox) Orphaned(c *Catalogue) bool {
+	if s.SandboxOf == "" {
+		return false
+	}
+	of := c.tenants[s.SandboxOf]
+	return of == nil || s.MadeBy != "" && of.keys[s.MadeBy] == nil
+}
+
+// Principals returns the owner of every key by its hash. The keys of a sandbox end with it, also
+// before it is deleted.
 func (c *Catalogue) Principals() map[KeyHash]*Principal {
 	all := map[KeyHash]*Principal{}
 	for _, t := range c.tenants {
+		if t.Orphaned(c) {
+			continue
+		}
 		for _, k := range t.keys {
 			role, _ := decision.ParseRole(k.Role)
-			all[k.hash] = &Principal{TenantID: t.ID, KeyID: k.ID, KeyName: k.Name, Role: role, ExpiresAt: k.ExpiresAt, Scope: k.KeyScope}
+			all[k.hash] = &Principal{TenantID: t.ID, KeyID: k.ID, KeyName: k.Name, Role: role, ExpiresAt: FirstEnd(k.ExpiresAt, t.ExpiresAt), Scope: k.KeyScope}
 		}
 	}
 	return all
+}
+
+// FirstEnd returns the earlier of two times of expiry; 0 is never.
+func FirstEnd(a, b decision.Time) decision.Time {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
 }
 
 func (t *tenant) sortedModels() []*ModelRecord {

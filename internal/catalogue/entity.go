@@ -29,7 +29,12 @@ type Tenant struct {
 type Sandbox struct {
 	SandboxOf string        `json:"sandboxOf,omitempty"` // the tenant that made it
 	ExpiresAt decision.Time `json:"expiresAt,omitempty"` // when it is deleted
+	// MadeBy is the id of the API key that made it; empty: the operator, or not known.
+	MadeBy string `json:"madeBy,omitempty" since:"10"`
 }
+
+// LevelMadeBy is the level of the log from which a sandbox knows the key that made it.
+const LevelMadeBy = 10
 
 // Key is an API key without its secret.
 type Key struct {

@@ -10,12 +10,18 @@ import (
 // Sandboxes are bounded, outlive a restart, and end after a day; other tenants stay.
 func TestSandboxesEnd(t *testing.T) {
 	n := fresh(t)
+	key, _, err := n.Access.CreateKey(n.ctx, n.w(), "maker", "editor", 0, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := n.w()
+	w.Principal.KeyID = key.ID
 	for range catalogue.MaxSandboxes {
-		if _, _, err := n.Access.CreateSandbox(n.ctx, n.w()); err != nil {
+		if _, _, err := n.Access.CreateSandbox(n.ctx, w); err != nil {
 			t.Fatal(err)
 		}
 	}
-	_, _, err := n.Access.CreateSandbox(n.ctx, n.w())
+	_, _, err = n.Access.CreateSandbox(n.ctx, w)
 	wantError(t, "one sandbox too many", err, decision.KindConflict, "")
 	n.snapshot()
 	n.stop()

@@ -17,7 +17,7 @@ type (
 )
 
 // A sandbox is a tenant of its own: whatever happens in it, nothing of the tenant that
-// made it is read, taught or counted. It is deleted after a day.
+// made it is read, taught or counted. It is deleted after a day, or when the key that made it ends.
 
 // sandboxLife is how long a sandbox lives.
 const sandboxLife = decision.Time(24 * time.Hour / time.Millisecond)
@@ -28,14 +28,19 @@ func (s *Access) CreateSandbox(ctx context.Context, w core.Write) (Sandbox, core
 	if err != nil {
 		return Sandbox{}, core.Receipt{}, err
 	}
-	end := decision.Time(s.Node.Now()) + sandboxLife
+	sandbox := catalogue.Sandbox{SandboxOf: of.ID, ExpiresAt: catalogue.FirstEnd(decision.Time(s.Node.Now())+sandboxLife, w.Principal.ExpiresAt)}
+	s.Machine.RLock()
+	if s.Machine.Catalogue.Settings().Level >= catalogue.LevelMadeBy {
+		sandbox.MadeBy = w.Principal.KeyID
+	}
+	s.Machine.RUnlock()
 	h := w.Header(command.KindCreateTenant)
 	h.Tenant = ""
 	if h.IdempotencyKey != "" { // the keys of all tenants meet there
 		h.IdempotencyKey = "sandbox/" + of.ID + "/" + h.IdempotencyKey
 	}
 	t, receipt, err := core.Do[catalogue.Tenant](ctx, s.Core, h, command.CreateTenant{
-		ID: core.NewID("sandbox"), Name: "Sandbox of " + of.Name, Sandbox: catalogue.Sandbox{SandboxOf: of.ID, ExpiresAt: end},
+		ID: core.NewID("sandbox"), Name: "Sandbox of " + of.Name, Sandbox: sandbox,
 	})
 	if err != nil {
 		return Sandbox{}, receipt, err
@@ -75,11 +80,17 @@ func (s *Access) DeleteSandbox(ctx context.Context, w core.Write, id string) (co
 // EndSandboxes deletes the sandboxes that are over.
 func (s *Access) EndSandboxes(ctx context.Context, now decision.Time) {
 	for id, t := range s.Machine.Directory.Tenants() {
-		if t.SandboxOf == "" || now < t.ExpiresAt && s.TenantExists(t.SandboxOf) {
+		if t.SandboxOf == "" || now < t.ExpiresAt && !s.orphaned(&t.Sandbox) {
 			continue
 		}
 		if _, err := s.DeleteTenant(ctx, core.Write{}, id); err != nil {
 			s.Log.Warn().Err(err).Str("tenant", id).Msg("a sandbox that is over could not be deleted; the next look tries again")
 		}
 	}
+}
+
+func (s *Access) orphaned(sandbox *catalogue.Sandbox) bool {
+	s.Machine.RLock()
+	defer s.Machine.RUnlock()
+	return sandbox.Orphaned(s.Machine.Catalogue)
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 	"time"
 
@@ -254,4 +255,22 @@ func TestAClickWithoutWeightCountsOnce(t *testing.T) {
 	n.Outcomes.CountSilence(n.ctx, now()+learn.DefaultRewardWindow/2)
 	n.Outcomes.RecordSilence(n.ctx, now()+2*learn.DefaultRewardWindow)
 	n.wantCounted(100, 60, 1)
+}
+
+// A snapshot that is installed leaves the node's writes in doubt, so it sends their silence again.
+func TestSilenceThatIsSentAgainIsRecordedOnce(t *testing.T) {
+	withBothIDs(t, func(t *testing.T, clientIDs bool) {
+		n := fresh(t).naming(clientIDs)
+		m := n.model("m", decision.EpsilonGreedy, "learningConfig", `{"reward":{"silence":"negative"}}`)
+		n.decide(m.ID, "C1", travel)
+		due, _ := n.local.pending.Due(now()+2*oneHour, func(string, string) bool { return true })
+		for range 3 {
+			if err := n.Outcomes.ProposeSilence(n.ctx, &due); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if rows, state := n.history(), n.state(m.ID); len(rows) != 1 || !strings.Contains(state, `"totalPulls":1`) {
+			t.Errorf("got %d interactions and the state %s, want one silence", len(rows), state)
+		}
+	})
 }

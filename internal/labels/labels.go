@@ -28,6 +28,9 @@ const (
 // was answered is no provisional silence in the figures.
 const Level = 8
 
+// LevelOneSilence is the level of the log from which the silence of a decision is recorded once.
+const LevelOneSilence = 10
+
 // maxKinds is how many kinds of outcomes a tenant's decisions can be marked with; further
 // ones are not remembered.
 const maxKinds = 64

@@ -1,9 +1,12 @@
 package machine
 
 import (
+	"slices"
+
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/idempotency"
+	"github.com/praetor-engine/praetor/internal/labels"
 	"github.com/praetor-engine/praetor/internal/pending"
 	"github.com/praetor-engine/praetor/internal/wire"
 )
@@ -67,6 +70,9 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 	}
 	if o.DecisionID != "" {
 		o.Earlier = m.Labels.Add(t.Ordinal, o, ctx.at, m.Catalogue.Settings().Level)
+		if m.repeatsSilence(h, o) {
+			return OutcomeResult{Duplicate: true}
+		}
 		m.answered(ctx, t, o)
 	}
 	ctx.batch.Record(t.Ordinal, o, []byte(rec.Encoded), impression)
@@ -79,6 +85,13 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 		})
 	}
 	return OutcomeResult{ID: o.ID, Classification: class, At: decision.Time(o.At)}
+}
+
+// repeatsSilence reports whether a node sends a silence that is recorded already, as it does after a
+// write in doubt. An idempotency key for each silence would take the memory of the clients' keys.
+func (m *Machine) repeatsSilence(h *command.Header, o *decision.Outcome) bool {
+	return o.Type == decision.NoResponse && h.KeyID == "" && m.Catalogue.Settings().Level >= labels.LevelOneSilence &&
+		slices.Contains(o.Earlier, decision.OutcomeKind{Type: o.Type, Class: o.Class})
 }
 
 func errUnknownOutcome(key string) error {

@@ -87,6 +87,24 @@ func TestADecisionIsOneResponse(t *testing.T) {
 	}
 }
 
+// An older node records every silence that comes, and all nodes record what a client sends.
+func TestOneSilenceWaitsForItsLevel(t *testing.T) {
+	for _, c := range []struct {
+		level uint8
+		key   string
+		want  int64
+	}{{labels.LevelOneSilence - 1, "", 2}, {labels.LevelOneSilence, "", 1}, {labels.LevelOneSilence, "key_1", 2}} {
+		l := atLevel(t, c.level)
+		o := outcome(decision.NoResponse, "c1", "o1")
+		o.DecisionID, o.Joined = "d", true
+		silence := recordOf(command.Header{Tenant: "t1", KeyID: c.key}, o)
+		l.apply(silence, silence)
+		if got := l.m.History.Count(l.m.tenants["t1"].Ordinal); got != c.want {
+			t.Errorf("got %d interactions, want %+v", got, c)
+		}
+	}
+}
+
 // Silent decisions that are due while their family is missing are lost.
 func TestSilentFamiliesStayDuringARestore(t *testing.T) {
 	l := atLevel(t, command.Level)

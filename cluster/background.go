@@ -75,21 +75,29 @@ func (n *Node) snapshotDue() {
 	}
 }
 
-// housekeep takes the snapshots that are due and raises the high-water mark.
+// housekeep takes the snapshots and makes the renewals that are due, and raises the high-water mark.
 func (n *Node) housekeep() {
 	tick := time.NewTicker(highWaterInterval)
 	defer tick.Stop()
 	earliest := time.Now().Add(n.cfg.SnapshotInterval) // for the next snapshot
 	var at <-chan time.Time
+	renewal, renewing := n.firstRenewal(), false
 	for {
 		select {
+		case <-renewal:
+			// It waits like a snapshot, so the log still reaches back an interval for followers.
+			at, renewing = time.After(time.Until(earliest)), true
 		case <-n.due:
 			if at == nil {
 				at = time.After(time.Until(earliest))
 			}
 		case <-at:
 			at = nil
-			n.snapshotNow()
+			if renewing {
+				renewal, renewing = n.renewNow(), false
+			} else {
+				n.snapshotNow()
+			}
 			earliest = time.Now().Add(n.cfg.SnapshotInterval)
 			select {
 			case <-n.due: // from before the snapshot

@@ -113,6 +113,9 @@ type Config struct {
 	// in any case, and only that when the log has more than 128 KiB for each of them.
 	TrailingEntries uint64
 	RetainSnapshots int // at least 2, so that one damaged snapshot is survived
+	// LogRetention is how long entries and snapshots stay on the disk at most, whatever
+	// TrailingEntries says; zero: no limit.
+	LogRetention time.Duration
 
 	// GroupBytes is how large an entry of several commands may become; zero
 	// gives every command an entry of its own.
@@ -165,6 +168,7 @@ func DefaultConfig() Config {
 		SnapshotInterval: 30 * time.Second,
 		TrailingEntries:  16384,
 		RetainSnapshots:  2,
+		LogRetention:     24 * time.Hour,
 		// An append of 128 KiB takes well below a millisecond of disk bandwidth. The delay is
 		// about one append; a lone client never waits for it. With 64 clients entries had 60
 		// commands, and 37 with a delay of 300 µs.
@@ -323,6 +327,7 @@ func (c *Config) validateTimes(p *decision.Problems) {
 	atLeast("stall_timeout", c.StallTimeout, minTimeout)
 	atLeast("nonvoter_patience", c.NonvoterPatience, 0)
 	atLeast("snapshot_interval", c.SnapshotInterval, 0)
+	atLeast("log_retention", c.LogRetention, 0)
 	atLeast("snapshot_apply", c.SnapshotApply, time.Nanosecond)
 	atLeast("group_delay", c.GroupDelay, 0)
 }

@@ -49,6 +49,7 @@ type Node struct {
 	}
 
 	leadsSince atomic.Int64           // when this node became the leader last, Unix milliseconds
+	renewed    atomic.Int64           // when the last renewal began, Unix milliseconds; see retention.go
 	barrier    atomic.Uint64          // index of this node's first entry as leader; 0: none
 	caughtUp   atomic.Bool            // latched: see Ready
 	waits      atomic.Pointer[string] // what an empty node waits for; nil: nothing

@@ -413,7 +413,8 @@ func TestDamagedSnapshotIsNotRolledBack(t *testing.T) {
 	must(t, err)
 	last, err := logs.LastIndex()
 	must(t, err)
-	must(t, logs.BoltStore.DeleteRange(1, last-5))
+	logs.KeepAfter = func() uint64 { return last }
+	must(t, logs.DeleteRange(1, last-5))
 	must(t, logs.Close())
 	_, err = Open(cfg, &counter{}, testLog(t))
 	for _, want := range []string{"is missing", filepath.Join("history", "rows"), "checksum is"} {

@@ -55,6 +55,7 @@ type Status struct {
 	Commits       Durations // entries that this node proposed, until their effects were visible here
 	SnapshotTime  time.Time `metric:"snapshot_timestamp_seconds" help:"When the newest snapshot on this node was taken, Unix time; 0: there is none."`
 	SnapshotBytes int64     `metric:"snapshot_bytes" help:"Size of the newest snapshot on this node, in bytes."`
+	LogRewritten  time.Time `metric:"log_rewritten_timestamp_seconds" help:"When this node last rewrote its log for --log-retention, or first started with it, Unix time; 0: there is no limit."`
 	DiskBytes     uint64    `metric:"disk_bytes" help:"Size of the disk with the data directory, in bytes."`
 	DiskFree      uint64    `metric:"disk_free_bytes" help:"Free bytes of the disk with the data directory."`
 }
@@ -84,6 +85,9 @@ func (n *Node) Status() Status {
 	if infos, err := n.dir.Snapshots.Store.List(); err == nil && len(infos) > 0 {
 		s.SnapshotIndex = infos[0].Index
 		s.SnapshotTime, s.SnapshotBytes = time.UnixMilli(infos[0].Manifest.CreatedMS), infos[0].Manifest.Size()
+	}
+	if at := n.renewed.Load(); at != 0 {
+		s.LogRewritten = time.UnixMilli(at)
 	}
 	s.DiskBytes, s.DiskFree = logstore.Space(n.cfg.DataDir)
 	if last := n.raft.LastContact(); s.Role == "leader" {

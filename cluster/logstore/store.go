@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -29,7 +30,7 @@ import (
 var ErrDamaged = errors.New("log is damaged")
 
 // Store is the log and Raft's term and vote on disk. Around raft-boltdb it
-// puts three things:
+// puts four things:
 //
 //   - Checksums. Every record carries a CRC-32C of its index, term, type and data
 //     in the log's extension field, little endian. The leader computes it when it
@@ -38,8 +39,16 @@ var ErrDamaged = errors.New("log is damaged")
 //     Term and vote have theirs after the value.
 //   - Compaction that never cuts off a retained snapshot: see DeleteRange.
 //   - A cache of the newest records for the replication to followers.
+//   - A way to remove deleted entries from the file: see Rewrite.
 type Store struct {
-	*raftboltdb.BoltStore
+	// mu is held to read by every use of bolt, and to write while Rewrite replaces it.
+	mu      sync.RWMutex
+	bolt    *raftboltdb.BoltStore
+	unsafe  error         // set when it is not known which file a crash would leave
+	deletes atomic.Uint64 // calls of DeleteRange that have written
+	// rewriting is held by Rewrite. Close waits for it: afterwards the directory may be another process's.
+	rewriting sync.Mutex
+
 	Path   string
 	Roster *Roster      // at the end of the log
 	cache  *recordCache // nil: none
@@ -56,6 +65,9 @@ var checksums = crc32.MakeTable(crc32.Castagnoli)
 // FileName is the name of the log's file in the data directory.
 const FileName = "raft.db"
 
+// tempSuffix ends the name of a file that is not yet the log.
+const tempSuffix = ".tmp"
+
 // boltTimeout is how long opening waits for another process to let go.
 const boltTimeout = time.Second
 
@@ -68,7 +80,21 @@ func Open(dir string, readOnly bool) (s *Store, err error) {
 			return nil, fmt.Errorf("make the log %s: %w", path, err)
 		}
 	}
-	bolt, err := raftboltdb.New(raftboltdb.Options{
+	bolt, err := openBolt(path, readOnly)
+	if err != nil {
+		return nil, decision.Errorf(decision.KindInternal, "log %s cannot be opened: %v; another process may hold it, or it is damaged: then rebuild this node from its peers", path, err)
+	}
+	return &Store{
+		bolt: bolt, Path: path, Roster: new(Roster),
+		KeepAfter: func() uint64 { return 0 },
+		Applied:   func() uint64 { return 0 },
+		OnFail:    func(error) {},
+		OnWrite:   func(time.Duration) {},
+	}, nil
+}
+
+func openBolt(path string, readOnly bool) (*raftboltdb.BoltStore, error) {
+	return raftboltdb.New(raftboltdb.Options{
 		Path: path,
 		BoltOptions: &bbolt.Options{
 			Timeout:  boltTimeout,
@@ -79,22 +105,46 @@ func Open(dir string, readOnly bool) (s *Store, err error) {
 			FreelistType:   bbolt.FreelistMapType,
 		},
 	})
-	if err != nil {
-		return nil, decision.Errorf(decision.KindInternal, "log %s cannot be opened: %v; another process may hold it, or it is damaged: then rebuild this node from its peers", path, err)
-	}
-	return &Store{
-		BoltStore: bolt, Path: path, Roster: new(Roster),
-		KeepAfter: func() uint64 { return 0 },
-		Applied:   func() uint64 { return 0 },
-		OnFail:    func(error) {},
-		OnWrite:   func(time.Duration) {},
-	}, nil
+}
+
+// Close closes the file.
+func (s *Store) Close() error {
+	s.rewriting.Lock()
+	defer s.rewriting.Unlock()
+	return s.bolt.Close()
+}
+
+// FirstIndex implements raft.LogStore.
+func (s *Store) FirstIndex() (uint64, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.bolt.FirstIndex()
+}
+
+// LastIndex implements raft.LogStore.
+func (s *Store) LastIndex() (uint64, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.bolt.LastIndex()
+}
+
+// write changes the file.
+func (s *Store) write(change func() error) error {
+	err := func() error {
+		s.mu.RLock()
+		defer s.mu.RUnlock()
+		if s.unsafe != nil {
+			return s.unsafe
+		}
+		return change()
+	}()
+	return s.writeFailed(err)
 }
 
 // create makes an empty log under another name first: bbolt cannot open a file whose first
 // pages a power cut has torn.
 func create(path string) error {
-	temp := path + ".tmp"
+	temp := path + tempSuffix
 	if err := os.RemoveAll(temp); err != nil {
 		return err
 	}
@@ -179,8 +229,8 @@ func (s *Store) StoreLogs(logs []*raft.Log) error {
 		}
 	}
 	start := time.Now()
-	if err := s.BoltStore.StoreLogs(logs); err != nil {
-		return s.writeFailed(err)
+	if err := s.write(func() error { return s.bolt.StoreLogs(logs) }); err != nil {
+		return err
 	}
 	s.OnWrite(time.Since(start))
 	s.cache.put(logs)
@@ -219,9 +269,15 @@ func (s *Store) GetLog(index uint64, l *raft.Log) error {
 }
 
 // Read reads and checks one record.
-func (s *Store) Read(index uint64, l *raft.Log) (err error) {
+func (s *Store) Read(index uint64, l *raft.Log) error {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.read(index, l)
+}
+
+func (s *Store) read(index uint64, l *raft.Log) (err error) {
 	defer recoverDamage(s.Path, &err)
-	if err := s.BoltStore.GetLog(index, l); err != nil {
+	if err := s.bolt.GetLog(index, l); err != nil {
 		if errors.Is(err, raft.ErrLogNotFound) {
 			return err
 		}
@@ -261,8 +317,11 @@ func (s *Store) DeleteRange(from, to uint64) error {
 		return err
 	}
 	s.cache.clear()
-	if err := s.BoltStore.DeleteRange(from, to); err != nil {
-		return s.writeFailed(err)
+	if err := s.write(func() error {
+		defer s.deletes.Add(1)
+		return s.bolt.DeleteRange(from, to)
+	}); err != nil {
+		return err
 	}
 	if to >= last {
 		s.Roster.truncated(from)
@@ -279,15 +338,14 @@ func RolledBack(what string, applied uint64) error {
 func (s *Store) Set(key, value []byte) error {
 	b := append([]byte(nil), value...)
 	b = binary.LittleEndian.AppendUint32(b, stableChecksum(key, value))
-	if err := s.BoltStore.Set(key, b); err != nil {
-		return s.writeFailed(err)
-	}
-	return nil
+	return s.write(func() error { return s.bolt.Set(key, b) })
 }
 
 // Get implements raft.StableStore.
 func (s *Store) Get(key []byte) ([]byte, error) {
-	b, err := s.BoltStore.Get(key)
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	b, err := s.bolt.Get(key)
 	if err != nil {
 		return nil, err // Raft compares the text of "not found"
 	}

@@ -24,7 +24,7 @@ func TestStableValuesAreChecked(t *testing.T) {
 	if v, err := logs.GetUint64([]byte("term")); v != 5 || err != nil {
 		t.Errorf("got %d, %v, want 5", v, err)
 	}
-	must(t, logs.BoltStore.Set([]byte("term"), []byte("\x00\x00\x00\x00\x00\x00\x00\x06abcd")))
+	must(t, logs.bolt.Set([]byte("term"), []byte("\x00\x00\x00\x00\x00\x00\x00\x06abcd")))
 	if _, err := logs.GetUint64([]byte("term")); !errors.Is(err, ErrDamaged) {
 		t.Errorf("got %v, want damage", err)
 	}
@@ -57,7 +57,7 @@ func TestDamageFoundWhileRunning(t *testing.T) {
 	l := &raft.Log{Index: 1, Term: 1, Data: []byte("abc")}
 	must(t, logs.StoreLog(l))
 	l.Data = []byte("abd")
-	must(t, logs.BoltStore.StoreLog(l))
+	must(t, logs.bolt.StoreLog(l))
 	var got raft.Log
 	must(t, logs.GetLog(1, &got))
 	if !errors.Is(failed, ErrDamaged) {

@@ -119,6 +119,7 @@ type Config struct {
 	CheckInterval    time.Duration `env:"PRAETOR_CHECK_INTERVAL" default:"1m" placeholder:"D" help:"Time between two comparisons of the nodes' states (${env}; ${default})."`
 	SnapshotInterval time.Duration `env:"PRAETOR_SNAPSHOT_INTERVAL" default:"30s" placeholder:"D" help:"Least time between snapshots (${env}; ${default})."`
 	TrailingEntries  uint64        `env:"PRAETOR_TRAILING_ENTRIES" default:"16384" placeholder:"N" help:"Log entries stored behind a snapshot; at least twice snapshot-entries (${env}; ${default})."`
+	LogRetention     time.Duration `env:"PRAETOR_LOG_RETENTION" default:"24h" placeholder:"D" help:"Longest time that log entries and snapshots, and so erased data, stay on the disk; 0: no limit (${env}; ${default})."`
 	AppendEntries    int           `env:"PRAETOR_APPEND_ENTRIES" default:"64" placeholder:"N" help:"Log entries in one append, with one fsync; at most 64 (${env}; ${default})."`
 	GroupCommit      bool          `env:"PRAETOR_GROUP_COMMIT" default:"true" negatable:"" help:"Put concurrent writes into one log entry (${env}; ${default})."`
 
@@ -220,7 +221,7 @@ func (c *Config) engineConfig() (engine.Config, error) {
 	}
 	cfg.Cluster.SnapshotEntries, cfg.Cluster.SnapshotBytes = c.SnapshotEntries, c.SnapshotBytes
 	cfg.Cluster.SnapshotInterval, cfg.Cluster.TrailingEntries = c.SnapshotInterval, c.TrailingEntries
-	cfg.Cluster.AppendEntries = c.AppendEntries
+	cfg.Cluster.AppendEntries, cfg.Cluster.LogRetention = c.AppendEntries, c.LogRetention
 	if !c.GroupCommit {
 		cfg.Cluster.GroupBytes = 0
 	}

@@ -45,7 +45,7 @@ var flagOf = map[string]string{
 	"node_id": "--node-id", "data_dir": "--data", "listen": "--raft-listen", "advertise": "--advertise",
 	"peers": "--peers", "join": "--join", "join_secret": "--join-secret-file", "nonvoter_patience": "--nonvoter-timeout",
 	"snapshot_entries": "--snapshot-entries", "snapshot_bytes": "--snapshot-bytes", "snapshot_interval": "--snapshot-interval",
-	"trailing_entries": "--trailing-entries", "append_entries": "--append-entries",
+	"trailing_entries": "--trailing-entries", "append_entries": "--append-entries", "log_retention": "--log-retention",
 }
 
 // byFlag says what is wrong with the cluster's configuration in terms of flags.

@@ -1,9 +1,14 @@
 package engine
 
 import (
+	"bytes"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -65,6 +70,47 @@ func TestErasedCustomersAreGone(t *testing.T) {
 	n.record(outcome("click", "c3", "o1")) // the customer comes back
 	if s, err := n.Outcomes.Summaries(n.tenant, "c3"); err != nil || len(s) != 1 || s[0].Positives != 1 {
 		t.Errorf("the summaries of a new life are %+v, %v", s, err)
+	}
+}
+
+// Nothing is written after the erasure. The history's files take a minute, and have their own test.
+func TestAnErasedIDLeavesTheDataDirectory(t *testing.T) {
+	const id = "only-Zq7customer"
+	n := fresh(t)
+	n.decideAs("open", n.model("m", decision.ContextualBandit).ID, id)
+	for range 2 {
+		n.record(append(mixed(70), outcome("click", id, "o1"))...)
+		n.snapshot()
+	}
+	must(n.Outcomes.EraseCustomer(n.ctx, n.w(), id))
+	holders := func() (files []string) {
+		n.stop()
+		if err := filepath.WalkDir(n.dir, func(path string, d fs.DirEntry, err error) error {
+			if err == nil && d.IsDir() && d.Name() == "history" {
+				return fs.SkipDir
+			}
+			if err == nil && !d.IsDir() && bytes.Contains(must(os.ReadFile(path)), []byte(id)) {
+				files = append(files, path)
+			}
+			return err
+		}); err != nil {
+			t.Fatal(err)
+		}
+		return files
+	}
+	if len(holders()) == 0 {
+		t.Fatal("the search does not find the id in the log")
+	}
+	n = start(t, n.dir, func(c *Config) { c.Cluster.LogRetention = 100 * time.Millisecond })
+	for range 2 {
+		last := n.Node.Status().LogRewritten
+		until(t, n.ctx, func() bool { return n.Node.Status().LogRewritten.After(last) })
+	}
+	if files := holders(); len(files) > 0 {
+		t.Errorf("after two renewals the id is in %v", files)
+	}
+	if got := len(start(t, n.dir).history()); got != 140 {
+		t.Errorf("got %d interactions, want the 140 of the other customers", got)
 	}
 }
 

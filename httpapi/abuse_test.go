@@ -35,6 +35,21 @@ func TestALimitedKeyLearnsFromNoOtherFamily(t *testing.T) {
 	}
 }
 
+func TestAGuessedDecisionIDDisturbsNoOtherKey(t *testing.T) {
+	a := startAPI(t)
+	var limited struct{ Key string }
+	a.must(201, post, "/api/v1/api-keys", a.admin, `{"name":"team","role":"service","families":["theirs"]}`).into(t, &limited)
+	const model = `{"key":%q,"name":"m","modelType":"epsilon_greedy","family":%[1]q}`
+	ours, theirs := a.create(fmt.Sprintf(model, "ours")), a.create(fmt.Sprintf(model, "theirs"))
+	const ranking = `{"decisionId":"order-1","customerId":"c","offers":[{"id":"o"}]}`
+	a.must(200, post, "/api/v1/algorithm-models/"+ours+"/score-offer-set", a.service, ranking)
+	a.must(200, post, "/api/v1/algorithm-models/"+theirs+"/score-offer-set", limited.Key, ranking)
+	var got struct{ ModelID string }
+	if a.must(201, post, "/api/v1/respond", a.service, `{"decisionId":"order-1","outcome":"accept"}`).into(t, &got); got.ModelID != ours {
+		t.Errorf("got model %s, want %s", got.ModelID, ours)
+	}
+}
+
 func TestVeryLargeDecisionsAreNotRemembered(t *testing.T) {
 	a := startAPI(t)
 	id := a.create(fmt.Sprintf(banditBody, "m"))

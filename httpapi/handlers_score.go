@@ -46,6 +46,7 @@ func (s *Server) score(rq *request) (err error) {
 func (s *Server) ask(rq *request, at time.Time) {
 	req := &rq.score.request
 	req.Tenant, req.RequestID, req.At, req.Rand = rq.tenant(), rq.id, decision.TimeOf(at), rq.rng
+	req.KeyID = rq.principal.ID()
 }
 
 // scoreBody reads the body of a score into the score memory.

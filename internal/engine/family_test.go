@@ -63,6 +63,38 @@ func TestAFamilyCannotReplaceTheDecisionOfAnother(t *testing.T) {
 	}
 }
 
+// Another family's key knows the id and the customer. The outcomes come from the key that ranked, and
+// from a third one, for which nothing tells the decisions apart.
+func TestAKeyFindsItsOwnDecision(t *testing.T) {
+	nodes := trio(t)
+	n := nodes[0]
+	own, foreign := n.model("a", decision.EpsilonGreedy).ID, n.model("b", decision.EpsilonGreedy).ID
+	for _, n := range nodes {
+		if err := n.Barrier(n.ctx); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i := range 4 {
+		for _, customer := range []string{"", "C1"} {
+			id := fmt.Sprint("order-", i, customer)
+			decide := func(at *node, key, model, id string) {
+				at.answer(scoring.Request{ModelID: model, KeyID: key, DecisionID: id, CustomerID: "C1", Offers: []scoring.Offer{travel}})
+			}
+			decide(nodes[i/2], n.w().Principal.KeyID, own, id)
+			decide(nodes[i%2], "limited", foreign, id)
+			if o, err := n.respondFor("", decision.Outcome{DecisionID: id, Type: "accept", CustomerID: customer}); err != nil || o.Family != "a" {
+				t.Errorf("%s: got family %q, %v, want a", id, o.Family, err)
+			}
+			id += " of a third key"
+			decide(nodes[i/2], "third", own, id)
+			decide(nodes[i%2], "limited", foreign, id)
+			if o, err := n.respondFor("", decision.Outcome{DecisionID: id, Type: "accept", CustomerID: customer}); decision.KindOf(err) != decision.KindConflict {
+				t.Errorf("%s: got family %q, %v, want a conflict", id, o.Family, err)
+			}
+		}
+	}
+}
+
 func TestAFamilyCannotAnswerTheDecisionOfAnother(t *testing.T) {
 	n := fresh(t)
 	m := n.model("m", decision.EpsilonGreedy, "learningConfig", `{"reward":{"silence":"negative"}}`)

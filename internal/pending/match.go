@@ -29,6 +29,8 @@ type Match struct {
 	Counted *decision.Counted
 	// Ambiguous: a decision of another family fits the outcome as well.
 	Ambiguous bool
+	// Own: the key that sends the outcome chose the decision's id.
+	Own bool
 }
 
 // Seek returns a decision with one of its offers, for an outcome that is to be recorded: the
@@ -36,7 +38,9 @@ type Match struct {
 // offer. Until Label is called, the decision's silence does not begin to count.
 func (s *Store) Seek(tenant uint32, tenantID string, q *Question) (best Match) {
 	s.mark(tenant, tenantID, q.ID, func(v view, flags *byte) {
-		if m, ok := v.match(q.OfferID, s.node); ok && q.Choose(&best, &m) {
+		own := v.madeBy(q.KeyID)
+		m, ok := v.match(q.OfferID, s.node)
+		if m.Own = own; ok && q.Choose(&best, &m) {
 			*flags = withComing(*flags)
 		}
 	})

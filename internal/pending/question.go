@@ -13,12 +13,15 @@ import (
 // that a request names at once. A question is the tenant's number and id, a count, and per
 // decision its id and the offer's; the answer has for each what is known: nothing, the
 // match, or the match and that its silence counted. Hints may follow the question: per decision the
-// customer, the model, its family and the key's families. Only then may a match be ambiguous.
+// customer, the model, its family and the key's families. Only then may a match be ambiguous. The hints may
+// be followed by the key's id for each decision. Only then may a match have the bit ownBit.
 const (
 	unknown = iota
 	matched
 	matchedCounted
 	matchedAmbiguous
+
+	ownBit = 0x80
 )
 
 // Question says which decision an outcome means. Families may use the same id for their decisions.
@@ -28,19 +31,24 @@ type Question struct {
 	CustomerID, ModelID string
 	Family              string   // of the model
 	Families            []string // without a model: those that the key is limited to
+	KeyID               string   // of the key that sends the outcome
 }
 
-// fit says how well a decision fits, 0: not at all. The family counts more than the customer.
+// fit says how well a decision fits, 0: not at all. The family counts more than the customer, and that
+// more than the key. Another key can guess an id and a customer, but it cannot rank as this key.
 func (q *Question) fit(m *Match) (fit int) {
 	if m.ID == "" {
 		return 0
 	}
 	if q.Family == "" && len(q.Families) == 0 || q.Family == m.Family || slices.Contains(q.Families, m.Family) || q.ModelID == m.ModelID {
-		fit = 2
+		fit = 4
 	} else if _, unique := decision.ParseDecisionID(m.ID); !unique {
 		return 0
 	}
 	if q.CustomerID != "" && q.CustomerID == m.CustomerID {
+		fit += 2
+	}
+	if m.Own {
 		fit++
 	}
 	return fit + 1
@@ -72,6 +80,17 @@ func AppendHints(b []byte, asked []Question) []byte {
 	return b
 }
 
+// LevelKeys is the level of the builds that read the keys.
+const LevelKeys = 10
+
+// AppendKeys appends the keys to a question with hints.
+func AppendKeys(b []byte, asked []Question) []byte {
+	for _, q := range asked {
+		b = wire.AppendString(b, q.KeyID)
+	}
+	return b
+}
+
 // AppendQuestions appends the question for decisions of a tenant.
 func AppendQuestions(b []byte, tenant uint32, tenantID string, asked []Question) []byte {
 	b = wire.AppendString(wire.AppendUvarint(b, uint64(tenant)), tenantID)
@@ -91,23 +110,32 @@ func (s *Store) Answer(question string) ([]byte, error) {
 		asked[i] = Question{ID: r.String(), OfferID: r.String()}
 	}
 	hints := r.Len() > 0
+	for i := 0; hints && i < len(asked); i++ {
+		q := &asked[i]
+		q.CustomerID, q.ModelID, q.Family = r.String(), r.String(), r.String()
+		for range r.Count(1) {
+			q.Families = append(q.Families, r.String())
+		}
+	}
+	keys := r.Len() > 0
 	var b []byte
 	for _, q := range asked {
-		if hints {
-			q.CustomerID, q.ModelID, q.Family = r.String(), r.String(), r.String()
-			for range r.Count(1) {
-				q.Families = append(q.Families, r.String())
-			}
+		if keys {
+			q.KeyID = r.String()
 		}
-		switch m := s.Seek(tenant, tenantID, &q); {
+		m, own := s.Seek(tenant, tenantID, &q), byte(0)
+		if m.Own {
+			own = ownBit
+		}
+		switch {
 		case m.ID == "":
 			b = append(b, unknown)
 		case m.Ambiguous && hints:
-			b = m.append(append(b, matchedAmbiguous))
+			b = m.append(append(b, matchedAmbiguous|own))
 		case m.Counted == nil:
-			b = m.append(append(b, matched))
+			b = m.append(append(b, matched|own))
 		default:
-			b = command.AppendCounted(m.append(append(b, matchedCounted)), m.Counted)
+			b = command.AppendCounted(m.append(append(b, matchedCounted|own)), m.Counted)
 		}
 	}
 	return b, r.Close()
@@ -119,10 +147,11 @@ func ReadAnswer(answer string, count int) ([]Match, error) {
 	all := make([]Match, count)
 	r := wire.NewReader(strings.Clone(answer))
 	for i := range all {
-		known := r.Byte()
+		head := r.Byte()
+		known := head &^ ownBit
 		if known != unknown {
 			all[i] = readMatch(&r)
-			all[i].Ambiguous = known == matchedAmbiguous
+			all[i].Ambiguous, all[i].Own = known == matchedAmbiguous, head&ownBit != 0
 		}
 		if known == matchedCounted {
 			all[i].Counted = command.ReadCounted(&r)

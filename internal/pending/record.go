@@ -17,7 +17,7 @@ import (
 //	id        7 bytes   the random part of an id of this node, else length-prefixed
 //	at        uvarint   Unix milliseconds
 //	model     ref       tenant's number and id, model, family, variant, experiment, channel,
-//	                    version
+//	                    version, and the key's id if there is one
 //	customer  length-prefixed
 //	names     ref       of the features: count, then each name and its kind
 //	values    of the features, in their order, see appendValue
@@ -61,6 +61,9 @@ func (r *record) encode(d *Decision, node uint32) {
 	r.parts = wire.AppendString(r.parts, d.ExperimentID)
 	r.parts = wire.AppendString(r.parts, d.ChannelID)
 	r.parts = wire.AppendUvarint(r.parts, d.Version)
+	if d.KeyID != "" {
+		r.parts = wire.AppendString(r.parts, d.KeyID)
+	}
 	r.refer()
 
 	r.body = wire.AppendString(r.body, d.CustomerID)
@@ -176,6 +179,16 @@ func (v *view) family() string {
 	model := v.model
 	_ = model.String()
 	return model.String()
+}
+
+// madeBy reports whether a key chose the decision's id.
+func (v *view) madeBy(keyID string) bool {
+	model := v.model
+	for range 5 { // model, family, variant, experiment, channel
+		_ = model.String()
+	}
+	model.Uvarint()
+	return model.Len() > 0 && model.String() == keyID
 }
 
 // part reads a reference and returns a reader of what it refers to.

@@ -14,6 +14,7 @@ import (
 // Decision is one decision: who was offered what, on which features, by which model.
 type Decision struct {
 	ID       string // as the client was answered
+	KeyID    string // of the key that chose the id; empty: the engine made it, or it is not known
 	TenantID string
 	Tenant   uint32 // the tenant's number
 	At       decision.Time

@@ -145,6 +145,9 @@ func (s *Service) remember(req *Request, a *Answer) {
 		ModelID: m.ID, Family: m.Family, Variant: a.Variant, ExperimentID: a.ExperimentID, Version: m.Version,
 		CustomerID: req.CustomerID, ChannelID: req.ChannelID, Row: req.Row, Offers: d.Offers[:0],
 	}
+	if req.DecisionID != "" {
+		d.KeyID = req.KeyID
+	}
 	for i := range a.Ranked {
 		r := &a.Ranked[i]
 		offer := &req.Offers[r.Index]

@@ -19,6 +19,7 @@ type Request struct {
 	ModelID, Family string
 	RequestID       string // for the endpoint of a model that another system scores for
 	DecisionID      string // the client's own; empty: none
+	KeyID           string // who asks
 	CustomerID      string
 	Row             decision.Row // attributes and context of the customer, sorted
 	At              decision.Time

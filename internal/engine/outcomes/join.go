@@ -25,17 +25,18 @@ type search struct {
 }
 
 // certain reports whether the decision is found, and no other node needs to be asked for one of
-// another family.
+// another family. The customer alone is not enough: the key of another family may know it.
 func (q *search) certain() bool {
 	_, unique := decision.ParseDecisionID(q.ID)
-	return q.best.ID != "" && (unique || q.Family != "" || len(q.Families) == 1 || q.CustomerID != "" && q.CustomerID == q.best.CustomerID)
+	return q.best.ID != "" && (unique || q.Family != "" || len(q.Families) == 1 || q.best.Own && q.CustomerID != "" && q.CustomerID == q.best.CustomerID)
 }
 
 var errAmbiguous = &decision.Error{Kind: decision.KindConflict, Reason: "decision_ambiguous", Msg: "several families have a decision with this decisionId; send modelId with the outcome"}
 
 // join completes outcomes by their decisions: what an outcome brings itself wins. It returns
 // the errors of those that may not have the decision; they are left as they are.
-func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, scope *catalogue.KeyScope, outcomes []machine.OutcomeInput) (refused map[*decision.Outcome]error) {
+func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Principal, outcomes []machine.OutcomeInput) (refused map[*decision.Outcome]error) {
+	scope := by.Scope
 	take := func(q *search) {
 		if err := q.take(scope); err != nil {
 			if refused == nil {
@@ -56,7 +57,7 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, scope *catalogu
 		if o.DecisionID == "" {
 			continue
 		}
-		q := search{Question: questionOf(o, scope), outcome: o}
+		q := search{Question: questionOf(o, by), outcome: o}
 		if q.best = s.pending.Seek(t.Ordinal, t.ID, &q.Question); q.certain() {
 			take(&q)
 		} else {
@@ -78,10 +79,10 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, scope *catalogu
 	return refused
 }
 
-func questionOf(o *decision.Outcome, scope *catalogue.KeyScope) pending.Question {
-	q := pending.Question{ID: o.DecisionID, OfferID: o.OfferID, CustomerID: o.CustomerID, ModelID: o.ModelID, Family: o.Family}
-	if scope != nil && o.Family == "" {
-		q.Families = scope.Families
+func questionOf(o *decision.Outcome, by *core.Principal) pending.Question {
+	q := pending.Question{ID: o.DecisionID, OfferID: o.OfferID, CustomerID: o.CustomerID, ModelID: o.ModelID, Family: o.Family, KeyID: by.ID()}
+	if by.Scope != nil && o.Family == "" {
+		q.Families = by.Scope.Families
 	}
 	return q
 }
@@ -198,6 +199,9 @@ func (s *Outcomes) askDecisions(ctx context.Context, t catalogue.Tenant, member 
 	question := pending.AppendQuestions([]byte{AskDecisions}, t.Ordinal, t.ID, questions)
 	if s.hasLevel(pending.LevelHints) {
 		question = pending.AppendHints(question, questions)
+	}
+	if s.hasLevel(pending.LevelKeys) {
+		question = pending.AppendKeys(question, questions)
 	}
 	reply, err := s.Node.AskMember(ctx, member, question)
 	if err == nil {

@@ -38,7 +38,7 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 	if err != nil {
 		return dst, core.Receipt{}, err
 	}
-	refused := s.join(ctx, t, w.Principal.Scope, outcomes)
+	refused := s.join(ctx, t, &w.Principal, outcomes)
 	from := len(dst)
 	valid := 0
 	for i := range outcomes {

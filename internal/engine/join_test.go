@@ -152,6 +152,28 @@ func TestADecisionHasOneLabel(t *testing.T) {
 	}
 }
 
+// What docs/decisions.md says of a page with several offers: the customer closes one and accepts another.
+func TestAPageWithSeveralOffers(t *testing.T) {
+	for _, c := range []struct {
+		closes, weights string
+		learned, tested uint64 // successes
+	}{{"dismiss", `{}`, 0, 0}, {"dismiss", `{"dismiss":0}`, 1, 0}, {"defer", `{}`, 1, 1}} {
+		n := fresh(t, quick)
+		a := n.model("a", decision.EpsilonGreedy, "family", `"f"`, "outcomeWeights", c.weights, "learningConfig", `{"reward":{"silence":"negative"}}`)
+		x := n.experiment(definition("e", "active", a.ID, 50, n.model("b", decision.EpsilonGreedy, "family", `"f"`).ID, 50))
+		id := strings.Clone(n.answer(scoring.Request{ModelID: a.ID, CustomerID: "C1", At: now() + 2000, Offers: []scoring.Offer{travel, cashback}}).DecisionID)
+		n.record(
+			machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, OfferID: travel.ID, Type: c.closes, At: int64(now() + 3000)}},
+			machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, OfferID: cashback.ID, Type: "accept", At: int64(now() + 3000)}},
+		)
+		n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
+		state, v := n.state(a.ID), n.resultsAt(x.ID, now()+2*oneHour).Variants[0]
+		if !strings.Contains(state, fmt.Sprintf(`"totalReward":%d,"pulls":1`, c.learned)) || !strings.Contains(state, `"totalPulls":1`) || v.Samples != 1 || v.Positives != c.tested {
+			t.Errorf("got the state %s and %d of %d in the experiment, want %+v of one", state, v.Positives, v.Samples, c)
+		}
+	}
+}
+
 // respond2 records an outcome that brings its customer.
 func (n *node) respond2(decisionID, kind string) {
 	n.t.Helper()

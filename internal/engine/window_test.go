@@ -117,6 +117,30 @@ func TestTrainingWaitsForTheDecisionsWindow(t *testing.T) {
 	})
 }
 
+// a had the window of c, as both were compared with b.
+func TestTrainingFollowsExperimentsWithAModelInCommon(t *testing.T) {
+	n := fresh(t, quick)
+	a, b, c := n.windowed("a", decision.ContextualBandit, "f", "1m"), n.windowed("b", decision.ContextualBandit, "g", "1m"), n.windowed("c", decision.ContextualBandit, "h", "1h")
+	first, second := n.experiment(definition("ab", "active", a.ID, 50, b.ID, 50)), n.experiment(definition("cb", "active", c.ID, 50, b.ID, 50))
+	accept := func() {
+		id, _ := n.decide(a.ID, "c", travel)
+		n.respond(id, "accept")
+	}
+	wantRows := func(when string, at decision.Time, want int) {
+		t.Helper()
+		rows := 0
+		if err := n.source(a, at).Scan(n.ctx, func(*learn.Example) error { rows++; return nil }); err != nil || rows != want {
+			t.Errorf("%s: got %d rows, %v, want %d", when, rows, err, want)
+		}
+	}
+	accept()
+	wantRows("while they run", now()+oneHour/2, 0)
+	n.alter(first.ID, `{"status":"completed"}`)
+	n.alter(second.ID, `{"status":"completed"}`)
+	wantRows("after their end", now()+oneHour/2, 0)
+	wantRows("after the window", now()+2*oneHour, 1)
+}
+
 // A training left out the successes of open decisions, so the model must not learn their silence.
 func TestSilenceOfALongerWindowAfterATraining(t *testing.T) {
 	n := fresh(t, quick)

@@ -227,3 +227,12 @@ func (d *Definition) Uses(modelID string) bool {
 	}
 	return d.ChampionModelID == modelID
 }
+
+// Models returns the ids of the champion and the challengers.
+func (d *Definition) Models() []string {
+	ids := append(make([]string, 0, 1+len(d.Challengers)), d.ChampionModelID)
+	for _, c := range d.Challengers {
+		ids = append(ids, c.ModelID)
+	}
+	return ids
+}

@@ -11,21 +11,21 @@ import (
 // rivals is what the models of active experiments share, so that their decisions count equally: the
 // longest of their reward windows, and whether silence is recorded. It is immutable.
 type rivals struct {
-	windows  map[string]decision.Time // by model, where it is longer than the model's own
-	families groups[familyKey]
+	windows  map[string]decision.Time // by model
+	families groups
 }
 
-// groups has, for each member, all members of its group.
-type groups[K comparable] map[K][]K
+// groups has, for each family, all families of its group.
+type groups map[familyKey][]familyKey
 
 // join makes one group of the groups of a and b.
-func (g groups[K]) join(a, b K) {
+func (g groups) join(a, b familyKey) {
 	if a == b || slices.Contains(g[a], b) {
 		return
 	}
-	for _, k := range []K{a, b} {
+	for _, k := range []familyKey{a, b} {
 		if g[k] == nil {
-			g[k] = []K{k}
+			g[k] = []familyKey{k}
 		}
 	}
 	all := slices.Concat(g[a], g[b])
@@ -35,27 +35,29 @@ func (g groups[K]) join(a, b K) {
 }
 
 // Share reads the active experiments. It must be called after every change of them, of their models
-// or of the log's level. Experiments with a model in common have one window.
+// or of the log's level.
 func (f *SilentFamilies) Share(c *catalogue.Catalogue, specOf func(tenantID, modelID string) *learn.Spec) {
 	if c.Settings().Level < catalogue.LevelOneWindow {
 		f.rivals.Store(nil)
 		return
 	}
-	r := &rivals{map[string]decision.Time{}, groups[familyKey]{}}
-	models, own := groups[string]{}, map[string]decision.Time{}
+	r := &rivals{map[string]decision.Time{}, groups{}}
+	all, own := catalogue.Contests{}, map[string]decision.Time{}
 	c.EachActive(func(x catalogue.ActiveExperiment) {
+		all.Add(x.Experiment)
 		for _, v := range x.Plan.Variants {
 			spec := specOf(x.TenantID, v.ModelID)
 			own[v.ModelID] = spec.Reward.Window
-			models.join(x.ChampionModelID, v.ModelID)
 			r.families.join(familyKey{x.TenantID, x.Family}, familyKey{x.TenantID, spec.Family})
 		}
 	})
-	for id, group := range models {
-		for _, other := range group {
-			if own[other] > max(own[id], r.windows[id]) {
-				r.windows[id] = own[other]
-			}
+	for id := range own {
+		if r.windows[id] != 0 {
+			continue
+		}
+		models, window := all.Window(id, func(*catalogue.Experiment) bool { return true }, func(id string) decision.Time { return own[id] })
+		for _, id := range models {
+			r.windows[id] = window
 		}
 	}
 	f.rivals.Store(r)

@@ -1,6 +1,8 @@
 package core
 
 import (
+	"slices"
+
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
@@ -27,22 +29,15 @@ func (s *Source) windows() func(*decision.Outcome) decision.Time {
 		}
 		return known[mr.ID]
 	}
-	trials := map[string][]trial{}
+	all = slices.DeleteFunc(all, func(x *catalogue.Experiment) bool { return x.StartedAt == 0 })
+	contests, trials := catalogue.Contests{}, map[string][]trial{}
 	for _, x := range all {
-		if x.StartedAt == 0 {
-			continue
-		}
-		t, models := trial{from: x.StartedAt / 1000 * 1000, to: x.EndedAt}, []string{x.ChampionModelID}
-		if mr := d.Models().Get(x.ChampionModelID); mr != nil && x.EndedAt == 0 {
-			t.window = d.SilentFamilies().Window(mr.ID, mr.Actor.Published().Spec)
-		}
-		for _, c := range x.Challengers {
-			models = append(models, c.ModelID)
-		}
-		for _, id := range models {
-			t.window = max(t.window, windowOf(id))
-		}
-		for _, id := range models {
+		contests.Add(x)
+	}
+	for _, x := range all {
+		t := trial{from: x.StartedAt / 1000 * 1000, to: x.EndedAt}
+		_, t.window = contests.Window(x.ChampionModelID, func(other *catalogue.Experiment) bool { return overlap(x, other) }, windowOf)
+		for _, id := range x.Models() {
 			if t.window > windowOf(id) {
 				trials[id] = append(trials[id], t)
 			}
@@ -60,4 +55,9 @@ func (s *Source) windows() func(*decision.Outcome) decision.Time {
 		}
 		return window
 	}
+}
+
+// overlap reports whether two experiments that were started ran at the same time.
+func overlap(a, b *catalogue.Experiment) bool {
+	return (a.EndedAt == 0 || b.StartedAt <= a.EndedAt) && (b.EndedAt == 0 || a.StartedAt <= b.EndedAt)
 }

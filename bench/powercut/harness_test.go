@@ -42,6 +42,7 @@ type recording struct {
 	states  []string       // what the API showed before the first write, and after each
 
 	from       int                                        // power cuts begin after so many writes
+	only       *regexp.Regexp                             // power cuts come only after these calls; nil: after all
 	ignoreSync func(path string) bool                     // see disk
 	prepare    func() error                               // comes before each start; may be nil
 	also       func(acknowledged int, state string) error // must become true after each start; may be nil
@@ -188,7 +189,7 @@ func (r *recording) crashes() []crash {
 	random := rand.New(rand.NewPCG(*seed, 0))
 	d := &disk{path: r.root, ignoreSync: r.ignoreSync}
 	d.changed = func(call string) {
-		if acknowledged < r.from {
+		if acknowledged < r.from || r.only != nil && !r.only.MatchString(call) {
 			return
 		}
 		points++

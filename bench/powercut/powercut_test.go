@@ -2,6 +2,7 @@ package powercut
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -50,6 +51,30 @@ func TestPowerCutOfANodeAlone(t *testing.T) {
 		}
 	}
 	must(t, r.cutPower(7))
+}
+
+// The log gets a new file twice, and each takes a write.
+func TestPowerCutWhileTheLogIsRewritten(t *testing.T) {
+	if *brief {
+		t.Skip("waits for the node's timer")
+	}
+	t.Parallel()
+	r := record(t, 1, "--log-retention=6s", "--snapshot-interval=0s", "--snapshot-entries=1000", "--trailing-entries=2000")
+	r.begin()
+	r.from, r.only = len(r.answers), regexp.MustCompile(`raft\.db\.tmp|^the answer`)
+	for range 2 {
+		had, err := os.Stat(r.node.Data() + "/raft.db")
+		must(t, err)
+		r.await(func(context.Context) error {
+			has, err := os.Stat(r.node.Data() + "/raft.db")
+			if err == nil && os.SameFile(had, has) {
+				return errors.New("the log is not rewritten")
+			}
+			return err
+		})
+		r.write(bulk, outcomes(0, 3))
+	}
+	must(t, r.cutPower(0))
 }
 
 // A follower that has answered a write has it on its own disk, also while it gets a snapshot

@@ -175,8 +175,7 @@ func (n *Node) boundTrailing() error {
 	}
 	c := n.raft.ReloadableConfig()
 	if c.TrailingLogs = n.cfg.TrailingEntries; uint64(size)/defaultGroupBytes > c.TrailingLogs {
-		// Not zero: to the log store, a deletion up to the end is no compaction.
-		c.TrailingLogs = min(c.TrailingLogs, max(n.fsm.entries.Load(), 1))
+		c.TrailingLogs = min(c.TrailingLogs, leastTrailing)
 	}
 	return n.raft.ReloadConfig(c)
 }

@@ -166,9 +166,12 @@ func TestCompactionKeepsTheOlderSnapshot(t *testing.T) {
 // A few large entries, such as imported models, are cut although they are not yet TrailingEntries.
 func TestLargeEntriesAreCut(t *testing.T) {
 	cfg := testConfig(t)
-	cfg.SnapshotEntries, cfg.TrailingEntries = 16, 32
+	cfg.SnapshotEntries, cfg.TrailingEntries = 64, 128
 	n := open(t, cfg, &counter{})
 	ready(t, n)
+	for range leastTrailing {
+		propose(t, n, "early")
+	}
 	firstAfter := func(snapshots, size int) uint64 {
 		for range snapshots {
 			propose(t, n, strings.Repeat("x", size))
@@ -181,8 +184,8 @@ func TestLargeEntriesAreCut(t *testing.T) {
 	if first := firstAfter(4, 100); first != 1 {
 		t.Errorf("got a log from %d after small entries, want all of it", first)
 	}
-	if first := firstAfter(4, 2<<20); first == 1 {
-		t.Error("got the whole log after 8 MiB in four entries, want it cut")
+	if first := firstAfter(3, 6<<20); first == 1 {
+		t.Error("got the whole log after 18 MiB in three entries, want it cut")
 	}
 	shut(t, n)
 	ready(t, open(t, cfg, &counter{}))

@@ -58,12 +58,15 @@ func (n *Node) renewNow() <-chan time.Time {
 	return time.After(period - time.Since(start))
 }
 
-// renew first appends empty entries until more than one of Raft's messages follows what it cuts. A leader
+// leastTrailing is how many entries follow a cut of the log: more than one of Raft's messages. A leader
 // that missed an answer sends its last message again, and both nodes need the entry before it. Without
 // that entry the leader would send a snapshot, which may be older than the follower's state.
+const leastTrailing = logstore.CachedRecords + 1
+
+// renew first appends empty entries until leastTrailing follow what it cuts.
 func (n *Node) renew(ctx context.Context) error {
 	cut := n.AppliedIndex()
-	for n.AppliedIndex() <= cut+logstore.CachedRecords {
+	for n.AppliedIndex() < cut+leastTrailing {
 		appending, cancel := context.WithTimeout(ctx, n.cfg.WriteTimeout)
 		_, err := n.sync(appending)
 		cancel()

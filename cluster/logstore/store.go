@@ -183,11 +183,13 @@ func damagedLog(path, format string, args ...any) error {
 // Bytes returns the size of the log's file without its free pages. The file grows in steps of up
 // to 16 MiB, which count too.
 func (s *Store) Bytes() (int64, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	info, err := os.Stat(s.Path)
 	if err != nil {
 		return 0, err
 	}
-	return max(info.Size()-int64(s.Stats().FreeAlloc), 0), nil
+	return max(info.Size()-int64(s.bolt.Stats().FreeAlloc), 0), nil
 }
 
 // CacheRecords keeps the newest records in memory, for the replication to followers.

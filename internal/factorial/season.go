@@ -36,7 +36,7 @@ const (
 //
 // (N. E. Breslow, N. E. Day, Statistical Methods in Cancer Research II, chapter 4). Afterwards each
 // rate is θ_i, that of an average slot, with as much evidence as comparisons within slots give.
-// Where rates look steady nothing changes: pooling has more power then.
+// The steadier the rates look, the less of the correction is made: pooling has more power then.
 // Each series has one kind of exposures; slots of different series are never joined.
 func Adjust(observed []Observed, numeric bool, series ...Series) {
 	totals := make([]Part, len(observed))
@@ -58,7 +58,11 @@ func Adjust(observed []Observed, numeric bool, series ...Series) {
 	for _, kind := range series {
 		s = append(s, kind.joined(totals, slotRewards*trials*squares/(sum*sum))...)
 	}
-	if len(s) < 2 || s.steady(observed, totals) {
+	if len(s) < 2 {
+		return
+	}
+	share := s.unsteadiness(observed, totals)
+	if !(share > 0) {
 		return
 	}
 	effects := s.fit(totals, seasonPrior*squares/sum)
@@ -67,7 +71,8 @@ func Adjust(observed []Observed, numeric bool, series ...Series) {
 		if !(exposed[i] > 0) {
 			continue
 		}
-		o, season, scale := &observed[i], exposed[i]/totals[i].Trials, worth/exposed[i]
+		// The mean and the variance both go that share of the way from the pooled ones.
+		o, season, scale := &observed[i], 1+share*(exposed[i]/totals[i].Trials-1), 1/(1+share*(exposed[i]/worth-1))
 		trials := o.Trials() * scale
 		o.Sum, o.SumSq = o.Sum*scale, o.SumSq*scale
 		if numeric {
@@ -117,12 +122,17 @@ func summed(parts []Part) (sums []Part) {
 	return sums
 }
 
-// steady reports whether no slot, and no run of slots from the first on, brought more or less than
-// the pooled rates let expect (score tests). The bound of z is 2 for two slots and 4 for a hundred.
-// It is low: a false alarm costs little.
-func (s Series) steady(observed []Observed, totals []Part) bool {
-	bound := 2 + 3*math.Log(float64(len(s)))
-	differs := func(excess, variance float64) bool { return variance > 1e-9 && excess*excess > bound*variance }
+// unsteadiness returns how much of the season is to be taken out, from 0 to 1. It grows with the
+// largest z² of a slot, or a run of slots from the first on, against the pooled rates (score tests).
+// It is 1 from a z of 1.8 for two slots, and of 3.8 for a hundred. With a yes or no in its place, a
+// season just below the bound would stay in full.
+func (s Series) unsteadiness(observed []Observed, totals []Part) float64 {
+	bound, largest := 1+3*math.Log(float64(len(s))), 0.0
+	note := func(excess, variance float64) {
+		if variance > 1e-9 {
+			largest = max(largest, excess*excess/variance)
+		}
+	}
 	before := make([]float64, len(totals))
 	var runExcess, runVariance float64
 	for _, slot := range s {
@@ -139,11 +149,11 @@ func (s Series) steady(observed []Observed, totals []Part) bool {
 			runVariance += spread * p.Trials * (1 - (2*before[p.Of]+p.Trials)/all.Trials)
 			before[p.Of] += p.Trials
 		}
-		if runExcess += excess; differs(excess, variance) || differs(runExcess, runVariance) {
-			return false
-		}
+		runExcess += excess
+		note(excess, variance)
+		note(runExcess, runVariance)
 	}
-	return true
+	return min(largest/bound, 1)
 }
 
 // fit returns s_t by iterative proportional fitting. Their mean over all trials is 1.

@@ -19,7 +19,12 @@ func TestSeasonsMakeNoWinner(t *testing.T) {
 		{0.2, 2, 6.5, 3.5, 6.5},
 		{0.2, 1, 6.5, 3.5, 6.5},
 		{0.23, 1, 0.1, 83, 100},
-		{0.2, 0.9, 20, 0, 6.5}, // the known limit: too mild to be found each time
+		// The known limit. No test has 5 here and also the power of 83 above: that takes about 8.
+		{0.2, 0.95, 10.5, 0, 6.5},
+		{0.2, 0.92, 10.5, 0, 6.5},
+		{0.2, 0.9, 10.5, 0, 6.5},
+		{0.2, 0.85, 10.5, 0, 6.5},
+		{0.2, 1.08, 6.5, 0, 10.5},
 	} {
 		rng := rand.New(rand.NewPCG(6, 1))
 		var first, second [2]float64 // pooled, adjusted

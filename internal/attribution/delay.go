@@ -21,6 +21,34 @@ func binStart(bin int) float64 {
 	return math.Ldexp(float64(4+bin%4), bin/4) - 4
 }
 
+// recentDelays are the delays of rewards after their visitor's latest exposure. With first touch,
+// the delay after the credited exposure also has the time until the visitor returns. A correction by
+// that would add the rewards of future visits, but not their exposures.
+type recentDelays struct {
+	rewards   [delayBins]uint64
+	exposures uint64
+}
+
+// add counts a visitor's exposures from a time on, and the rewards that follow them.
+func (d *recentDelays) add(rules *Rules, j *Journey, from int64) {
+	for i := range j.touches {
+		if j.touches[i].At >= from {
+			d.exposures++
+		}
+	}
+	lastTouch, counted := Rules{Window: rules.Window}, -1
+	for _, g := range j.gains {
+		i := j.credited(rules, g.At)
+		if i < 0 || i == counted && !rules.Numeric { // a boolean reward counts once
+			continue
+		}
+		counted = i
+		if at := j.touches[j.credited(&lastTouch, g.At)].At; at >= from {
+			d.rewards[binOf(g.At-at)]++
+		}
+	}
+}
+
 // Of a delay curve: how many exposures without a reward are added to each bin, so that
 // the few old exposures of a young optimization do not decide; and that a single reward
 // of any delay within the window is added, so that nothing is certain before rewards came.

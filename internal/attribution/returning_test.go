@@ -64,6 +64,59 @@ func TestReturningVisitorsMakeNoWinner(t *testing.T) {
 	}
 }
 
+// With first touch, an exposure is credited with the rewards of later visits. These are not late:
+// they come with exposures of their own. Each visit brings a reward with the probability 0.1.
+func TestFirstTouchRatesWhileExposuresAreYoung(t *testing.T) {
+	const runs, visitors = 10, 3000
+	for _, c := range []struct {
+		numeric              bool
+		hours, within, delay float64 // of all traffic, of a visitor's, of a reward
+		forgets              bool
+	}{
+		{true, 6, 8, 0.02, false},
+		{true, 12, 8, 0.02, false},
+		{true, 24, 20, 0.02, false},
+		{true, 24, 8, 1, false},
+		{true, 72, 20, 3, true},
+		{false, 12, 8, 0.02, false},
+	} {
+		rng, now := rand.New(rand.NewPCG(9, 4)), int64(c.hours*hourMillis)
+		var want, rate, expected float64
+		for range runs {
+			tr, exposures, rewards := NewTracker(Rules{First: true, Numeric: c.numeric, Window: dayMillis}), 0.0, 0.0
+			for v := range visitors {
+				id, start, missed := strconv.Itoa(v), rng.Int64N(now), 1.0
+				for k := range 3 {
+					at := start + int64(min(k, 1))*rng.Int64N(int64(c.within*hourMillis))
+					if at >= now {
+						continue
+					}
+					tr.Expose(id, Exposure{At: at, Variant: uint16(v % 2)}, now)
+					if exposures, rewards = exposures+1, rewards+0.1*missed; !c.numeric {
+						missed *= 0.9 // a boolean reward counts once
+					}
+					if at += int64(rng.ExpFloat64() * c.delay * hourMillis); at < now && rng.Float64() < 0.1 {
+						tr.Reward(id, Reward{At: at, Value: millionths}, now)
+					}
+				}
+			}
+			if c.forgets {
+				tr.Forget(now)
+			}
+			table := tr.Table(now)
+			for i, w := range table.Weighted() {
+				o := table.Observed()[i]
+				rate, expected = rate+o.Sum/o.Trials()/2/runs, expected+w.Sum/w.Trials()/2/runs
+			}
+			want += rewards / exposures / runs
+		}
+		t.Logf("%+v: rate %.4f, expected reward %.4f, truth %.4f", c, rate, expected, want)
+		if math.Abs(rate/want-1) > 0.04 || math.Abs(expected/want-1) > 0.04 {
+			t.Errorf("%+v: want both within 4 %% of the truth", c)
+		}
+	}
+}
+
 // The same customers come in every period, and some buy far more often than others. The treated
 // bring 50 % more at first, and 50 % less in the end.
 func TestLiftOfAFixedCustomerBase(t *testing.T) {

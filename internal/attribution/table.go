@@ -67,6 +67,8 @@ type Table struct {
 	young  map[youngPlace]uint64 // exposures that are younger than the window
 	visits visits
 	waits  waits
+	closed int64        // rewards before it may be forgotten
+	recent recentDelays // with first touch
 	// uncompared has the remembered exposures of periods without a holdout.
 	uncompared map[dayPlace]*counts
 }
@@ -78,7 +80,9 @@ type youngPlace struct {
 }
 
 // NewTable returns an empty table.
-func NewTable(rules Rules) *Table { return &Table{rules: rules, cells: make(map[place]*counts)} }
+func NewTable(rules Rules) *Table {
+	return &Table{rules: rules, cells: make(map[place]*counts), closed: math.MinInt64}
+}
 
 // clone returns a copy that does not change with the table.
 func (t *Table) clone() *Table {
@@ -140,6 +144,9 @@ func (t *Table) survey(j *Journey) {
 	}
 	t.visits.next()
 	t.strata.add(&t.rules, j.touches)
+	if t.rules.First {
+		t.recent.add(&t.rules, j, t.closed)
+	}
 	last := -1
 	for _, g := range j.gains {
 		if i := j.credited(&t.rules, g.At); i > last {
@@ -157,7 +164,11 @@ func (t *Table) shares() func(moment) float64 {
 	for p, n := range t.young {
 		ages[p.age] += n
 	}
-	share := curve(&t.delays, &ages, t.Exposures()-t.Immature(), t.rules.Window)
+	delays, exposures := &t.delays, t.Exposures()
+	if t.rules.First {
+		delays, exposures = &t.recent.rewards, t.recent.exposures
+	}
+	share := curve(delays, &ages, exposures-t.Immature(), t.rules.Window)
 	uploaded, upload := t.waits.uploaded(), t.momentOf(t.waits.latest)
 	return func(m moment) float64 {
 		switch {

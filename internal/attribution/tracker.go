@@ -82,7 +82,7 @@ func (t *Tracker) TurnBack(now int64) {
 func (t *Tracker) Table(now int64) *Table {
 	t.Advance(now)
 	table := t.table.clone()
-	table.now = t.now
+	table.now, table.closed = t.now, min(t.closed, t.now-t.rules.Window)
 	for _, j := range t.visitors {
 		table.survey(j)
 	}

@@ -251,3 +251,26 @@ func TestResultsByHand(t *testing.T) {
 		t.Errorf("shadow: got %+v", r.Shadow)
 	}
 }
+
+// Every route of an experiment takes its key, as those of a model do.
+func TestExperimentByKey(t *testing.T) {
+	a := startAPI(t)
+	champion, _ := a.rivals()
+	const path = "/api/v1/experiments/cards-q2"
+	id := a.experiment(fmt.Sprintf(`{"key":"cards-q2","name":"Cards","championModelId":%q}`, champion))
+	for _, c := range []struct{ method, suffix, body string }{
+		{get, "", ""}, {put, "", `{"status":"active"}`}, {get, "/assignment?customerId=c", ""}, {get, "/results", ""}, {put, "", `{"status":"completed"}`},
+	} {
+		if r := a.must(200, c.method, path+c.suffix, a.editor, c.body); !strings.Contains(string(r.body), id) {
+			t.Errorf("%s %s: got %s, want the id %s", c.method, c.suffix, r.body, id)
+		}
+	}
+	other := a.experiment(fmt.Sprintf(`{"key":%q,"name":"Named as an id","status":"active","championModelId":%q}`, id, champion))
+	if r := a.must(200, get, "/api/v1/experiments/"+id, a.viewer, ""); strings.Contains(string(r.body), other) {
+		t.Errorf("a key hides an id: %s", r.body)
+	}
+	for range 2 {
+		a.must(204, remove, path, a.editor, "", "Idempotency-Key: once")
+	}
+	a.must(404, get, path, a.viewer, "")
+}

@@ -37,7 +37,9 @@ func (s *Server) updateExperiment(rq *request) error {
 }
 
 func (s *Server) deleteExperiment(rq *request) error {
-	return rq.replyDeleted(s.engine.Experiments.Delete(rq.ctx, rq.write(), rq.param()))
+	id := rq.param()
+	rq.about = rq.aboutAsSent // for the fingerprint: in a repeated request, the key has no id any more
+	return rq.replyDeleted(s.engine.Experiments.Delete(rq.ctx, rq.write(), id))
 }
 
 // maxPromoteDays bounds promoteAfterDays.

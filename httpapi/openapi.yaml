@@ -4318,7 +4318,7 @@ components:
     FamilyName: {name: family, in: path, required: true, description: name of the family; one with a slash has no path, schema: {type: string, minLength: 1}}
     AlertID: {name: id, in: path, required: true, description: id of the alert, schema: {type: string, minLength: 1}}
     WebhookID: {name: id, in: path, required: true, description: id of the webhook, schema: {type: string, minLength: 1}}
-    ExperimentID: {name: id, in: path, required: true, description: id of the experiment, schema: {type: string, minLength: 1}}
+    ExperimentID: {name: id, in: path, required: true, description: id or key of the experiment, schema: {type: string, minLength: 1}}
     AssignedCustomer: {name: customerId, in: query, required: true, description: the customer, schema: {type: string, minLength: 1, maxLength: 255}}
     OptimizationID: {name: id, in: path, required: true, description: id of the optimization, schema: {type: string, minLength: 1}}
     ConnectionID: {name: id, in: path, required: true, description: id of the warehouse connection, schema: {type: string, minLength: 1}}

@@ -33,7 +33,7 @@ type request struct {
 	conn           net.Conn    // for the deadlines of streams only
 	id             string
 	principal      core.Principal
-	about          string // the parameter of the path; of a model, its id
+	about          string // the parameter of the path; of a model or an experiment, its id
 	aboutAsSent    string // the same, before a model's key became its id
 	query          fasthttp.Args
 	body           []byte

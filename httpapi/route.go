@@ -43,6 +43,7 @@ type route struct {
 	v2           bool // has the envelope of the second version
 	ofrep        bool // has that of the OpenFeature Remote Evaluation Protocol
 	model        bool // the path's parameter names a model, by its id or its key
+	experiment   bool // it names an experiment, in the same ways
 	family       bool // it names a family
 	optimization bool // it is the id of an optimization
 	metrics      *routeMetrics
@@ -70,6 +71,7 @@ func bindRoutes(routes []*route, m *metrics) error {
 		met[name] = true
 		rt.v2 = isV2(rt.path)
 		rt.model = strings.HasPrefix(rt.path, "/api/v1/algorithm-models/{id}") || strings.HasPrefix(rt.path, "/api/v1/models/{id}")
+		rt.experiment = strings.HasPrefix(rt.path, "/api/v1/experiments/{id}")
 		rt.family = strings.HasPrefix(rt.path, "/api/v1/families/{family}")
 		rt.optimization = strings.HasPrefix(rt.path, prefixV2+"/optimizations/{id}")
 		rt.metrics = m.route(rt.method, rt.path)

@@ -130,6 +130,8 @@ func (rq *request) admit(ctx *fasthttp.RequestCtx) error {
 	}
 	if rq.route.model {
 		rq.about = rq.modelID(rq.about)
+	} else if rq.route.experiment {
+		rq.about = rq.server.engine.Experiments.ID(rq.tenant(), rq.about)
 	}
 	if err := rq.checkScope(); err != nil {
 		return err

@@ -52,7 +52,7 @@ type experimentsShow struct {
 
 func (c *experimentsShow) Run(env *environment, x *api.Experiment) error { return c.show(env, x) }
 
-// findExperiment finds an experiment by its id, else by its key.
+// findExperiment finds an experiment by its id, else by its key. Older engines know only ids.
 func findExperiment(ctx context.Context, engine *client.Client, name string) (api.Experiment, error) {
 	x, err := engine.Experiments.Get(ctx, name)
 	var refused *client.Error

@@ -188,10 +188,14 @@ func (c *Catalogue) RoomForExperiment(tenantID string) error {
 	return nil
 }
 
-// HasExperiment reports whether a tenant has an experiment with the key.
-func (c *Catalogue) HasExperiment(tenantID, key string) bool {
-	t := c.tenants[tenantID]
-	return t != nil && t.experimentOf(key) != nil
+// ExperimentID returns the id of a tenant's experiment with the key, "" if there is none.
+func (c *Catalogue) ExperimentID(tenantID, key string) string {
+	if t := c.tenants[tenantID]; t != nil {
+		if x := t.experimentOf(key); x != nil {
+			return x.ID
+		}
+	}
+	return ""
 }
 
 func (t *tenant) experimentOf(key string) *experimentRecord {

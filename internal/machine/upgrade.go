@@ -84,7 +84,7 @@ func (m *Machine) comparison(tenant string, old, made *catalogue.Model) experime
 	d.Name = shortened(old.Name, modelconfig.MaxNameLength-utf8.RuneCountInString(suffix)) + suffix
 	key := shortened(made.Key, modelconfig.MaxNameLength-10)
 	d.Key = key
-	for n := 2; m.Catalogue.HasExperiment(tenant, d.Key); n++ {
+	for n := 2; m.Catalogue.ExperimentID(tenant, d.Key) != ""; n++ {
 		d.Key = fmt.Sprintf("%s-%d", key, n)
 	}
 	return d

@@ -389,7 +389,7 @@ def create_experiment(
 
 
 def experiment_results(session: Session, /, experiment: str) -> Steps[JSON]:
-    """How the variants of an experiment do, with intervals."""
+    """How the variants of an experiment do, with intervals. It is named by its key or id."""
     return (yield from session.call("GET", f"/api/v1/experiments/{quote(experiment, safe='')}/results"))
 
 

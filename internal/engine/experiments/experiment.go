@@ -1,8 +1,10 @@
 package experiments
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"unicode/utf8"
@@ -39,6 +41,28 @@ func (s *Experiments) List(tenant string, page core.Page) (core.List[*catalogue.
 	return core.ListOf(s.Core, page, func(c *catalogue.Catalogue, after uint64, limit int) ([]*catalogue.Experiment, []uint64, int, error) {
 		return c.Experiments(tenant, after, limit)
 	})
+}
+
+// ID returns the id of the experiment that has the name as its id or, else, as its key. An unknown
+// name is returned as it is. Assignments wait for no lock, so active experiments are tried first.
+func (s *Experiments) ID(tenant, name string) string {
+	active := s.Machine.Directory.Experiments()
+	if x := active[name]; x != nil && x.TenantID == tenant {
+		return name
+	}
+	if !strings.HasPrefix(name, "exp_") { // else it may be the id of one that is not active
+		for id, x := range active {
+			if x.Key == name && x.TenantID == tenant {
+				return id
+			}
+		}
+	}
+	s.Machine.RLock()
+	defer s.Machine.RUnlock()
+	if _, err := s.Machine.Catalogue.Experiment(tenant, name); err == nil {
+		return name
+	}
+	return cmp.Or(s.Machine.Catalogue.ExperimentID(tenant, name), name)
 }
 
 // Get returns an experiment.

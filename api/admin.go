@@ -38,6 +38,14 @@ type NewKey struct {
 	Optimizations []string `json:"optimizations,omitempty"`
 }
 
+// ImportStatus is what a recorder may know of an import.
+type ImportStatus struct {
+	ImportID string `json:"importId"`
+	// Repeatable: the idempotency keys of its outcomes are remembered for another hour. If not,
+	// outcomes that are sent again count twice.
+	Repeatable bool `json:"repeatable"`
+}
+
 // UndoneImport is what a request to undo an import did.
 type UndoneImport struct {
 	ImportID string `json:"importId"`

@@ -36,6 +36,7 @@ var bodies = []struct {
 	{"Recorded", Recorded{}},
 	{"BulkResult", BulkRecorded{}},
 	{"InteractionList", Page[Interaction]{}},
+	{"ImportStatus", ImportStatus{}},
 	{"UndoneImport", UndoneImport{}},
 	{"Monitoring", Monitoring{}},
 	{"ModelFigures", ModelFigures{}},

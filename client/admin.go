@@ -59,6 +59,16 @@ func (c *Keys) Create(ctx context.Context, k api.NewKey, opts ...Option) (api.Ke
 	return result[api.Key](ctx, c, call{method: http.MethodPost, path: keysPath, body: k}, opts)
 }
 
+// Import says whether an import can be sent again. An import without outcomes is not found.
+func (c *Client) Import(ctx context.Context, importID string, opts ...Option) (api.ImportStatus, error) {
+	segment, query := freeID("importId", importID)
+	if query == nil {
+		query = url.Values{}
+	}
+	query.Set("consistency", "strong") // another client may have sent it, or undone it
+	return result[api.ImportStatus](ctx, c, call{method: http.MethodGet, path: "/api/v1/imports/" + segment, query: query}, opts)
+}
+
 // UndoImport takes back some outcomes of an import, the oldest first. An import without
 // outcomes is not found. The call is safe to repeat.
 func (c *Client) UndoImport(ctx context.Context, importID string, opts ...Option) (api.UndoneImport, error) {

@@ -72,6 +72,9 @@ func (n *Node) Now() int64 {
 	return n.clock.wall().UnixMilli()
 }
 
+// Steady returns the present time as lifetimes are measured: see Entry.
+func (n *Node) Steady() int64 { return logtime.Moment{At: n.Now(), Steps: n.fsm.steps.Load()}.Steady() }
+
 // compareClocks asks the other voters for their time.
 func (n *Node) compareClocks(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, clockPatience)

@@ -80,6 +80,14 @@ func (s *Server) eraseCustomer(rq *request) error {
 	return rq.replyDeleted(s.engine.Outcomes.EraseCustomer(rq.ctx, rq.write(), id))
 }
 
+func (s *Server) getImport(rq *request) error {
+	id, err := rq.freeID("importId")
+	if err != nil {
+		return err
+	}
+	return rq.answer(s.engine.Outcomes.Import(rq.tenant(), id))
+}
+
 // undoImport takes back the outcomes of one import.
 func (s *Server) undoImport(rq *request) error {
 	id, err := rq.freeID("importId")

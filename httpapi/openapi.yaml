@@ -1979,6 +1979,37 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
   /api/v1/imports/{id}:
+    get:
+      operationId: getImport
+      tags: [outcomes]
+      x-role: service or editor
+      summary: Whether an import can be sent again
+      description: |
+        Idempotency keys last 24 hours at most. After that, outcomes that are sent again count twice. Ask here before you send an import:
+        404 says that the history has no outcomes with this `importId`. Every key that may record outcomes may ask.
+      parameters:
+        - {name: id, in: path, required: true, description: the `importId` that the outcomes were sent with, schema: {type: string, minLength: 1, maxLength: 255}}
+        - {name: importId, in: query, description: "the id where the path has `-` in its place: for one with a slash, a backslash or a control character, and for `.` and `..`", schema: {type: string, maxLength: 255}}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/Tenant"}
+        - {$ref: "#/components/parameters/RequestId"}
+        - {$ref: "#/components/parameters/MinIndex"}
+      responses:
+        "200":
+          description: the import has outcomes
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
+            X-Stale: {$ref: "#/components/headers/Stale"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ImportStatus"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/RateLimited"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
     delete:
       operationId: undoImport
       tags: [outcomes]
@@ -6276,6 +6307,12 @@ components:
       properties:
         id: {type: string}
         key: {type: string}
+    ImportStatus:
+      type: object
+      required: [importId, repeatable]
+      properties:
+        importId: {type: string}
+        repeatable: {type: boolean, description: "the idempotency key of its first outcome lasts another hour, unless --max-answer-bytes is reached; false: undo the import before you send it again"}
     UndoneImport:
       type: object
       required: [importId, outcomes, complete, modelsToTrain]

@@ -179,6 +179,9 @@ func TestUndoImport(t *testing.T) {
 	if len(h.Data) != 2 || h.Data[0].ImportID != "july 1" {
 		t.Errorf("the import has %+v, want two outcomes", h.Data)
 	}
+	if r := a.must(200, get, "/api/v1/imports/july%201", a.service, ""); !strings.Contains(string(r.body), `"repeatable":false`) {
+		t.Errorf("the first outcome has no idempotency key: got %s", r.body)
+	}
 	a.must(403, remove, "/api/v1/imports/july%201", a.service, "")
 	r := a.must(200, remove, "/api/v1/imports/july%201", a.admin, "")
 	if want := `{"importId":"july 1","outcomes":2,"complete":true,"modelsToTrain":[]}`; strings.TrimSpace(string(r.body)) != want {

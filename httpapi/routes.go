@@ -78,6 +78,7 @@ func (s *Server) apiRoutes() []*route {
 		{method: post, path: "/api/v1/respond/bulk", access: recorder, class: ClassRespond, write: true, scoped: true, ndjson: true, bulk: true, handle: s.respondBulk},
 		{method: get, path: "/api/v1/interaction-history", access: viewer, class: ClassRead, handle: s.listInteractions},
 		{method: get, path: "/api/v1/interaction-summaries", access: viewer, class: ClassRead, handle: s.listSummaries},
+		{method: get, path: "/api/v1/imports/{id}", access: recorder, class: ClassRead, strong: true, scoped: true, handle: s.getImport},
 		{method: remove, path: "/api/v1/imports/{id}", access: admin, class: ClassAdmin, write: true, handle: s.undoImport},
 		{method: remove, path: "/api/v1/customers/{id}", access: admin, class: ClassAdmin, write: true, handle: s.eraseCustomer},
 

@@ -561,7 +561,13 @@ func TestImportOutcomes(t *testing.T) {
 	answers <- `{"errors":[{"index":0,"error":{"code":"BAD_REQUEST","message":"outcome: unknown"}}]}`
 	answers <- `{"errors":[{"index":0,"error":{"code":"CONFLICT","reason":"idempotency_key_reused"}}]}`
 	close(answers)
-	f := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, <-answers) }))
+	f := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			fmt.Fprint(w, `{"repeatable":true}`)
+			return
+		}
+		fmt.Fprint(w, <-answers)
+	}))
 	defer f.Close()
 	code, out, errs := command(t, "outcomes import testdata/july.ndjson --key prk_test --url "+f.URL)
 	want := []string{"line 3: ", `"oferId"`, "line 4: outcome: unknown", "recorded 1 outcomes (0 were there already) as import july", "praetor outcomes undo july"}
@@ -578,6 +584,20 @@ func TestImportOutcomes(t *testing.T) {
 	}
 	if code, _, errs := command(t, "outcomes import - --key prk_test --url "+f.URL); code == 0 || !strings.Contains(errs, "--import-id") {
 		t.Errorf("standard input without a name: code %d, %q", code, errs)
+	}
+}
+
+func TestAnImportWithForgottenKeysIsNotRepeated(t *testing.T) {
+	clearEnvironment(t)
+	f := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet {
+			t.Errorf("got %s %s, want that nothing is recorded", r.Method, r.URL)
+		}
+		fmt.Fprint(w, `{"importId":"july","repeatable":false}`)
+	}))
+	defer f.Close()
+	if code, _, errs := command(t, "outcomes import testdata/july.ndjson --key prk_test --url "+f.URL); code == 0 || !strings.Contains(errs, "praetor outcomes undo july") {
+		t.Errorf("code %d, %q, want a refusal that says what to do", code, errs)
 	}
 }
 

@@ -65,6 +65,9 @@ func (c *outcomesImport) Run(ctx context.Context, env *environment) error {
 		return err
 	}
 	defer engine.Close()
+	if err := c.checkRepeatable(ctx, engine); err != nil {
+		return err
+	}
 	file := io.ReadCloser(os.Stdin)
 	if c.File != "-" {
 		if file, err = os.Open(c.File); err != nil {
@@ -85,6 +88,25 @@ func (c *outcomesImport) Run(ctx context.Context, env *environment) error {
 		return fmt.Errorf("%d outcomes were refused", sum.Failed)
 	}
 	return nil
+}
+
+// checkRepeatable refuses an import that exists and whose idempotency keys are forgotten.
+func (c *outcomesImport) checkRepeatable(ctx context.Context, engine *client.Client) error {
+	if c.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
+		defer cancel()
+	}
+	found, err := engine.Import(ctx, c.ImportID)
+	var refused *client.Error
+	if errors.As(err, &refused) && (refused.Status == http.StatusNotFound || refused.Status == http.StatusMethodNotAllowed) {
+		return nil // a new import, or an engine that is too old to say
+	}
+	if err == nil && !found.Repeatable {
+		return fmt.Errorf("import %s exists, and a second run could count its outcomes twice, so nothing was recorded; "+
+			"give another file its own --import-id, or first run: praetor outcomes undo %[1]s", c.ImportID)
+	}
+	return err
 }
 
 func (c *outcomesImport) print(env *environment, sum *importSummary) error {

@@ -150,3 +150,31 @@ func TestUndoImportOnEveryNode(t *testing.T) {
 		}
 	}
 }
+
+func TestAnImportIsRepeatableWhileItsKeysLast(t *testing.T) {
+	n := fresh(t, func(c *Config) { c.Limits.MaxAnswerBytes = 16 << 10 }) // 100 keys
+	check := func(when, want string) {
+		t.Helper()
+		found, err := n.Outcomes.Import(n.tenant, "july")
+		got := fmt.Sprint(found.Repeatable)
+		if decision.KindOf(err) == decision.KindNotFound {
+			got = "none"
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		if got != want {
+			t.Errorf("%s: got %s, want %s", when, got, want)
+		}
+	}
+	check("before", "none")
+	n.record(imported("july", mixed(50)...)...)
+	check("at once", "true")
+	n.record(imported("august", mixed(70)...)...)
+	check("with some keys forgotten", "false")
+	if _, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "july"); err != nil {
+		t.Fatal(err)
+	}
+	check("undone", "none")
+	n.record(imported("july", mixed(50)...)...)
+	check("sent again", "true")
+}

@@ -91,6 +91,54 @@ func (s *Store) List(tenant uint32, filter Filter, before decision.InteractionID
 	return l.page, err
 }
 
+// FirstOfImport returns the oldest interaction that an import still has, nil if there is none.
+func (s *Store) FirstOfImport(tenant uint32, importID string) (*decision.Outcome, error) {
+	im, err := s.acquire()
+	if err != nil {
+		return nil, err
+	}
+	defer im.done()
+	t := im.tenant(tenant)
+	if t == nil {
+		return nil, nil
+	}
+	end := after(decision.InteractionID{Index: im.applied.Load(), Seq: math.MaxUint32})
+	hidden, hash := t.erased.load(), summaries.Hash(importID)
+	if err := im.index.write(); err != nil {
+		return nil, err
+	}
+	im.listing.RLock()
+	defer im.listing.RUnlock()
+	snap := im.db.NewSnapshot()
+	defer snap.Close()
+	start := after(*t.floor.Load())
+	if undone := hidden.imports[hash]; start.Less(undone) {
+		start = undone
+	}
+	it, err := snap.NewIter(&pebble.IterOptions{
+		LowerBound: appendIndexKey(nil, kindImport, t.space, hash, start),
+		UpperBound: appendIndexKey(nil, kindImport, t.space, hash, end),
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer it.Close()
+	for ok := it.First(); ok; ok = it.Next() {
+		id, err := keyID(it.Key(), indexKeySize)
+		if err != nil {
+			return nil, corruptRow("history.FirstOfImport", t.ordinal, id, err)
+		}
+		o, err := lookUp(snap, t, id)
+		if errors.Is(err, errErased) {
+			continue
+		}
+		if err != nil || o.ImportID == importID && !hidden.hides(o) {
+			return o, err
+		}
+	}
+	return nil, it.Error()
+}
+
 // lister makes one page of the rows from start to end.
 type lister struct {
 	db         *pebble.Snapshot

@@ -8,6 +8,7 @@ import (
 	"container/heap"
 	"crypto/sha256"
 	"encoding/binary"
+	"sync"
 	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -73,6 +74,9 @@ type Answers struct {
 	max     int64
 	swept   decision.Time // when expired answers of all tenants were last removed
 
+	// mu is held while tenants or a byKey changes, so that any goroutine may call Has.
+	mu sync.Mutex
+
 	// The figures may be read from any goroutine.
 	count   atomic.Int64
 	bytes   atomic.Int64
@@ -118,6 +122,20 @@ func (a *Answers) Find(tenant uint32, key Key, fingerprint uint64, at decision.T
 	return ans, nil
 }
 
+// Has reports whether the key of a recorded outcome still has its answer at a time. keyNumber is the
+// tenant's number in its keys. Any goroutine may call it.
+func (a *Answers) Has(tenant, keyNumber uint32, o *decision.Outcome, at decision.Time) bool {
+	key := KeyOf(keyNumber, Outcome, o.IdempotencyKey)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	t := a.tenants[tenant]
+	if t == nil {
+		return false
+	}
+	ans := t.byKey[key]
+	return ans != nil && ans.ID == o.ID && at-ans.At < Lifetime
+}
+
 // Reused is the refusal of an idempotency key with other content than before.
 func Reused() *decision.Error {
 	return &decision.Error{
@@ -159,6 +177,8 @@ func (a *Answers) Forget(tenant uint32, key Key, id decision.InteractionID, at d
 }
 
 func (a *Answers) push(ans *Answer) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	t := a.tenants[ans.Tenant]
 	if t == nil {
 		t = &table{tenant: ans.Tenant, byKey: map[Key]*Answer{}}
@@ -195,7 +215,9 @@ func (a *Answers) pop(t *table) bool {
 	if t.byKey[ans.Key] != ans {
 		return false
 	}
+	a.mu.Lock()
 	delete(t.byKey, ans.Key)
+	a.mu.Unlock()
 	a.account(t, ans, -1)
 	return true
 }
@@ -235,7 +257,9 @@ func (a *Answers) DropTenant(ordinal uint32) {
 	a.count.Add(-int64(len(t.byKey)))
 	a.bytes.Add(-t.bytes)
 	heap.Remove(&a.largest, t.place)
+	a.mu.Lock()
 	delete(a.tenants, ordinal)
+	a.mu.Unlock()
 }
 
 // Len returns how many answers there are.

@@ -245,7 +245,7 @@ def record(
 
     key names the import, for undo_import. A second run sends only the rows that the
     history does not have. If the API key may not read the history, the idempotency keys
-    alone prevent duplicates, for 24 hours at most. Returns how many rows were new.
+    prevent duplicates; once they are forgotten, a second run is refused. Returns how many rows were new.
     """
     prefix = key or uuid4().hex
     success = labels(frame, target, positive)
@@ -268,6 +268,8 @@ def record(
             )  # fmt: skip
 
     recorded = (yield from _recorded(session, key)) if key else Counter[int]()
+    if recorded is None and not (yield from _repeatable(session, prefix)):
+        raise PraetorError(f"the import {key} exists, and a second run could count its rows twice; choose another key, or undo it")
     skipped = set()
     if recorded:
         model_id = (yield from session.call("GET", _model(model)))["id"] if model else None
@@ -304,6 +306,17 @@ def _recorded(session: Session, key: str) -> Steps[Counter[int] | None]:
         if not page["pagination"]["hasMore"]:
             return found
         query["cursor"] = page["pagination"]["cursor"]
+
+
+def _repeatable(session: Session, key: str) -> Steps[bool]:
+    """Whether the import is new, or the engine still knows the idempotency keys of its outcomes."""
+    try:
+        found = yield from session.call("GET", "/api/v1/imports/-", query={"importId": key, "consistency": "strong"})
+    except ApiError as error:
+        if error.status in (404, 405):  # 405: the engine is too old to say
+            return True
+        raise
+    return bool(found["repeatable"])
 
 
 def undo_import(session: Session, /, key: str) -> Steps[JSON]:

@@ -77,6 +77,15 @@ def test_a_service_key_records(node: tuple[str, str], client: Client) -> None:
         assert [service.record(pd.DataFrame({"x": range(3), "y": True}), "y", key="app") for _ in range(2)] == [3, 0]
 
 
+def test_a_service_key_does_not_repeat_without_keys(node: tuple[str, str], client: Client) -> None:
+    key = client.request("POST", "/api/v1/api-keys", {"name": "app", "role": "service"})["key"]
+    without_key = {"customerId": "old-0", "outcome": "accept", "importId": "old"}
+    httpx.post(node[0] + "/api/v1/respond", json=without_key, headers={"Authorization": f"Bearer {key}"}).raise_for_status()
+    with Client(node[0], key) as service, pytest.raises(PraetorError, match="twice"):
+        service.record(pd.DataFrame({"x": [0], "y": True}), "y", key="old")
+    assert len(history(client, "old")) == 1
+
+
 def test_a_long_import_is_undone(node: tuple[str, str]) -> None:
     with Client(*node, timeout=300) as client:  # the count lacks what a try without an answer took back
         client.record(pd.DataFrame({"x": range(60_000), "y": True}), "y", key="2026/long")

@@ -112,6 +112,20 @@ def serve(
     return Variant.read((yield from session.call("POST", path, body, scores=True)))
 
 
+def reward(
+    session: Session, /, visitor: str, name: str, value: float | None = None, *, optimization: str | None = None, key: str | None = None
+) -> Steps[bool]:
+    """Says what a visitor brought. Returns False if the engine had it already.
+
+    name is that of the optimization's reward, and value the amount of a numeric one. Without
+    `optimization` it counts in all that have a reward of this name. The same `key` again
+    counts nothing twice; each call has its own otherwise.
+    """
+    event = _given(anonymous_id=visitor, name=name, value=value, optimization_id=optimization, idempotency_key=key or uuid4().hex)
+    answer = yield from session.call("POST", "/api/v2/ingest/rewards", {"events": [event]}, outcomes=True)
+    return bool(answer["accepted"])
+
+
 # Models
 
 

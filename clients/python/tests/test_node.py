@@ -58,3 +58,6 @@ def test_an_optimization_serves(client: Client) -> None:
     variant = client.serve(made["id"], "v-1")
     assert variant.levels["headline"] in ("short", "long")
     assert client.serve(made["id"], "v-1").number == variant.number
+    assert [client.reward("v-1", "signup", optimization=made["id"], key="once") for _ in range(2)] == [True, False]
+    results = client.request("GET", f"/api/v2/optimizations/{made['id']}/results")
+    assert sum(v["conversions"] for v in results["variants"]) == 1

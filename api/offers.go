@@ -8,6 +8,8 @@ type OfferFigures struct {
 	Rate        *float64 `json:"rate"` // positives per impression or response, whichever are more; nil without either
 	CILower     float64  `json:"ciLower"`
 	CIUpper     float64  `json:"ciUpper"`
+	// DesignEffect is by how much customers who return raise the variance of the rate; the interval has it.
+	DesignEffect float64 `json:"designEffect"`
 }
 
 // OfferDay has the figures of one day.

@@ -568,7 +568,7 @@ paths:
       description: |
         The figures of the last days, up to today in UTC, and those of as many days before. A response is an outcome that says yes or no: a positive one, a negative one, or the
         silence that models learn as a no. A decision has one response, its first. The rate is of the impressions or, where there are
-        fewer of them, of the responses: an impression without an answer is no yes. Intervals are Wilson's at 95 %.
+        fewer of them, of the responses: an impression without an answer is no yes. Intervals are Wilson's at 95 %, widened by `designEffect` where customers return.
 
         The totals also have the outcomes without an offer. A tenant has up to 65 536 offers (by category and channel) that are counted by themselves; those without an outcome for
         the longest time are in the totals alone.
@@ -6502,6 +6502,7 @@ components:
         rate: {type: [number, "null"], format: double, description: "positives over impressions or responses, whichever are more; null without either"}
         ciLower: {type: number, format: double, description: "of the rate, Wilson's interval at 95 %; 0 to 1 without a rate"}
         ciUpper: {type: number, format: double}
+        designEffect: {type: number, format: double, description: "by how much customers who return raise the variance of the rate, at least 1; the interval is that of so many times fewer outcomes"}
     OfferDay:
       type: object
       required: [date, impressions, responses, positives, rate, ciLower, ciUpper]

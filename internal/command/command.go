@@ -105,7 +105,7 @@ const LevelBounded = 9
 
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
-const LevelMoves = 9
+const LevelMoves = 10
 
 // LevelOf returns the least level of a build that can apply a command, 0 of what
 // is none.

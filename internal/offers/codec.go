@@ -12,19 +12,25 @@ import (
 // The binary form: a version byte and a count of tenants; of each its id, the first day
 // that it keeps, the newest day, its names (id and name, by id), and its series in their
 // order: offer, category, channel, and the days, each as the distance to the one before
-// and its counts.
-const version = 1
+// and its counts. In groupedVersion the grouped days follow the days of each series: the
+// date, a bit for each group that has outcomes, and the counts of these. It is written only
+// where there are groups, so that older builds read the store below Level.
+const version, groupedVersion = 1, 2
 
 // The encoded sizes of the smallest of each.
 const (
-	minTenant = 5
-	minName   = 2
-	minSeries = 4
-	minDay    = 4
+	minTenant  = 5
+	minName    = 2
+	minSeries  = 4
+	minDay     = 4
+	minGrouped = 2
 )
 
 // Capture is the store as of one moment.
-type Capture struct{ tenants []captured }
+type Capture struct {
+	version byte
+	tenants []captured
+}
 
 type captured struct {
 	id           string
@@ -38,17 +44,20 @@ func (s *Store) Capture() *Capture {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.era++
-	c := &Capture{}
+	c := &Capture{version: version}
 	for _, id := range slices.Sorted(maps.Keys(s.tenants)) {
 		t := s.tenants[id]
 		c.tenants = append(c.tenants, captured{id, t.first, t.today, t.names, slices.Clone(t.series)})
+		if t.grouped > 0 {
+			c.version = groupedVersion
+		}
 	}
 	return c
 }
 
 // Append appends the binary form, the same on every node.
 func (c *Capture) Append(b []byte) []byte {
-	b = wire.AppendUvarint(append(b, version), uint64(len(c.tenants)))
+	b = wire.AppendUvarint(append(b, c.version), uint64(len(c.tenants)))
 	for i := range c.tenants {
 		t := &c.tenants[i]
 		b = wire.AppendString(b, t.id)
@@ -59,7 +68,9 @@ func (c *Capture) Append(b []byte) []byte {
 		}
 		b = wire.AppendUvarint(b, uint64(len(t.series)))
 		for _, one := range t.series {
-			b = one.append(b)
+			if b = one.append(b); c.version == groupedVersion {
+				b = one.appendGroups(b)
+			}
 		}
 	}
 	return b
@@ -72,13 +83,40 @@ func (s *series) append(b []byte) []byte {
 	b = wire.AppendUvarint(b, uint64(len(s.days)))
 	last := decision.Date(0)
 	for _, d := range s.days {
-		b = wire.AppendVarint(b, int64(d.date-last))
-		for _, n := range [...]uint32{d.Impressions, d.Responses, d.Positives} {
-			b = wire.AppendUvarint(b, uint64(n))
-		}
+		b = d.append(wire.AppendVarint(b, int64(d.date-last)))
 		last = d.date
 	}
 	return b
+}
+
+func (s *series) appendGroups(b []byte) []byte {
+	b = wire.AppendUvarint(b, uint64(len(s.grouped)))
+	for _, d := range s.grouped {
+		used := uint64(0)
+		for group, c := range &d.by {
+			if c != (Counts{}) {
+				used |= 1 << group
+			}
+		}
+		b = wire.AppendUvarint(wire.AppendVarint(b, int64(d.date)), used)
+		for _, c := range &d.by {
+			if c != (Counts{}) {
+				b = c.append(b)
+			}
+		}
+	}
+	return b
+}
+
+func (c Counts) append(b []byte) []byte {
+	for _, n := range [...]uint32{c.Impressions, c.Responses, c.Positives} {
+		b = wire.AppendUvarint(b, uint64(n))
+	}
+	return b
+}
+
+func readCounts(r *wire.Reader) Counts {
+	return Counts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint())}
 }
 
 // Restore reads what Capture's Append wrote; "" is the empty store.
@@ -88,8 +126,9 @@ func Restore(form string) (*Store, error) {
 		return s, nil
 	}
 	r := wire.NewReader(form)
-	if v := r.Byte(); v != version {
-		r.Fail("want offers of version %d, got %d", version, v)
+	v := r.Byte()
+	if v != version && v != groupedVersion {
+		r.Fail("want offers of version %d or %d, got %d", version, groupedVersion, v)
 	}
 	for range r.Count(minTenant) {
 		id := strings.Clone(r.String())
@@ -102,7 +141,9 @@ func Restore(form string) (*Store, error) {
 			}
 		}
 		for range r.Count(minSeries) {
-			t.read(&r)
+			if t.read(&r); v == groupedVersion {
+				t.readGroups(&r, t.series[len(t.series)-1])
+			}
 		}
 		s.tenants[id] = t
 	}
@@ -120,13 +161,32 @@ func (t *tenant) read(r *wire.Reader) {
 	one.days = make([]day, 0, n)
 	for range n {
 		date += decision.Date(r.Varint())
-		d := day{date, Counts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint())}}
+		d := day{date, readCounts(r)}
 		one.days = append(one.days, d)
 		t.sum += d.mix(one.hash)
 	}
 	t.days += n
 	t.index[one.place] = len(t.series)
 	t.series = append(t.series, one)
+}
+
+func (t *tenant) readGroups(r *wire.Reader, one *series) {
+	for n := range r.Count(minGrouped) {
+		d := &groupedDay{date: decision.Date(r.Varint())}
+		if _, found := one.day(d.date); !found || n > 0 && d.date <= one.grouped[n-1].date {
+			r.Fail("offer %q has groups of a day that it has not, or out of order", one.offer)
+			return
+		}
+		used := r.Uvarint()
+		for group := range d.by {
+			if used&(1<<group) != 0 {
+				d.by[group] = readCounts(r)
+			}
+		}
+		one.grouped = append(one.grouped, d)
+		t.sum += d.sum(one.hash)
+		t.grouped++
+	}
 }
 
 // Digest appends a fingerprint of all that Append writes, without looking at each day;

@@ -15,10 +15,13 @@ type Figures struct {
 	Responses   uint64 `json:"responses"`
 	Positives   uint64 `json:"positives"`
 	// Rate is positives per contact, null without one. A contact is an impression or, where
-	// there are fewer of them, a response. CILower and CIUpper are its Wilson interval at 95 %.
+	// there are fewer of them, a response. CILower and CIUpper are its Wilson interval at 95 %,
+	// of contacts / DesignEffect independent ones.
 	Rate    *float64 `json:"rate"`
 	CILower float64  `json:"ciLower"`
 	CIUpper float64  `json:"ciUpper"`
+	// DesignEffect is above 1 where customers return and their answers are alike.
+	DesignEffect float64 `json:"designEffect"`
 }
 
 func (f *Figures) add(c Counts) {
@@ -27,14 +30,15 @@ func (f *Figures) add(c Counts) {
 	f.Positives += uint64(c.Positives)
 }
 
-// finish computes the rate.
-func (f *Figures) finish() {
+// finish computes the rate and its interval.
+func (f *Figures) finish(designEffect float64) {
 	contacts := max(f.Impressions, f.Responses)
 	if contacts > 0 {
 		rate := float64(f.Positives) / float64(contacts)
 		f.Rate = &rate
 	}
-	f.CILower, f.CIUpper = learn.Wilson(float64(f.Positives), float64(contacts))
+	f.DesignEffect = designEffect
+	f.CILower, f.CIUpper = learn.Wilson(float64(f.Positives)/designEffect, float64(contacts)/designEffect)
 }
 
 // Day has the figures of one day.
@@ -52,7 +56,8 @@ type Offer struct {
 	Figures
 	Previous Figures `json:"previous"`
 
-	category uint64 // outcomes in CategoryID
+	category uint64    // outcomes in CategoryID
+	grouped  []*series // its series with groups
 }
 
 // Report says what customers answered in a period, and in the one of the same length
@@ -109,23 +114,22 @@ func (s *Store) Report(tenantID string, q Query, now decision.Time) *Report {
 		r.Days[i].Date = r.To - decision.Date(i)
 	}
 	places := make(map[string]int, len(all))
+	all = slices.DeleteFunc(all, func(one *series) bool {
+		return q.CategoryID != "" && one.category != q.CategoryID || q.ChannelID != "" && one.channel != q.ChannelID
+	})
 	for _, one := range all {
-		if q.CategoryID != "" && one.category != q.CategoryID || q.ChannelID != "" && one.channel != q.ChannelID {
-			continue
-		}
 		r.count(one, places, q.Days)
 	}
-	r.Total.finish()
-	r.Previous.finish()
+	days := make([]groups, q.Days)
+	r.finish(all, &r.Total, &r.Previous, days)
 	for i := range r.Days {
-		r.Days[i].finish()
+		r.Days[i].finish(days[i].designEffect())
 	}
 	r.Offers = make([]*Offer, len(r.found))
 	for i := range r.found {
 		o := &r.found[i]
 		r.Offers[i] = o
-		o.finish()
-		o.Previous.finish()
+		r.finish(o.grouped, &o.Figures, &o.Previous, nil)
 		if o.Name = names[o.OfferID]; o.Name == "" {
 			o.Name = o.OfferID
 		}
@@ -169,11 +173,36 @@ func (r *Report) count(one *series, places map[string]int, days int) {
 		r.found = append(r.found, Offer{OfferID: one.offer})
 	}
 	o := &r.found[i]
+	if len(one.grouped) > 0 {
+		o.grouped = append(o.grouped, one)
+	}
 	o.merge(&now)
 	o.Previous.merge(&previous)
 	if outcomes > o.category {
 		o.CategoryID, o.category = one.category, outcomes
 	}
+}
+
+// finish finishes the figures that some series have in both periods. It adds their groups to days,
+// unless that is nil.
+func (r *Report) finish(all []*series, now, previous *Figures, days []groups) {
+	var ofNow, ofPrevious groups
+	for _, one := range all {
+		first, _ := one.groupedFrom(r.From - decision.Date(len(r.Days)))
+		for _, d := range one.grouped[first:] {
+			switch {
+			case d.date > r.To:
+			case d.date < r.From:
+				ofPrevious.add(d)
+			default:
+				if ofNow.add(d); days != nil {
+					days[r.To-d.date].add(d)
+				}
+			}
+		}
+	}
+	now.finish(ofNow.designEffect())
+	previous.finish(ofPrevious.designEffect())
 }
 
 func (f *Figures) merge(o *Figures) {

@@ -7,6 +7,8 @@
 // without an offer are counted too, and so are those of offers beyond MaxSeries: in the
 // totals alone.
 //
+// The same outcomes are counted by groups of customers, for the intervals of the rates (groups.go).
+//
 // A second store counts the variants of trials, such as experiments, in the same way.
 package offers
 
@@ -49,6 +51,13 @@ func (c *Counts) add(o Counts) {
 	c.Positives += o.Positives
 }
 
+// take takes away what there is of o.
+func (c *Counts) take(o Counts) {
+	c.Impressions -= min(c.Impressions, o.Impressions)
+	c.Responses -= min(c.Responses, o.Responses)
+	c.Positives -= min(c.Positives, o.Positives)
+}
+
 type day struct {
 	date decision.Date
 	Counts
@@ -61,20 +70,22 @@ type place struct{ offer, category, channel string }
 // series has the days of a place, ascending, those without an outcome left out.
 type series struct {
 	place
-	hash uint64 // of the place
-	days []day
-	era  uint64 // see Store
+	hash    uint64 // of the place
+	days    []day
+	grouped []*groupedDay // of some of the days, ascending
+	era     uint64        // see Store
 }
 
 // tenant has the series in the order of their first outcomes.
 type tenant struct {
-	series []*series
-	index  map[place]int
-	names  map[string]string // of offers; replaced as a whole
-	days   int               // of all series
-	first  decision.Date     // days before it are forgotten
-	today  decision.Date
-	sum    uint64 // of the days' fingerprints
+	series  []*series
+	index   map[place]int
+	names   map[string]string // of offers; replaced as a whole
+	days    int               // of all series
+	grouped int               // days with groups, of all series
+	first   decision.Date     // days before it are forgotten
+	today   decision.Date
+	sum     uint64 // of the days' fingerprints
 }
 
 // Store counts for all tenants. One goroutine changes it, any may read. A reader, or a
@@ -85,12 +96,12 @@ type Store struct {
 	era     uint64
 	tenants map[string]*tenant
 	// The bounds, lower in tests.
-	maxSeries, maxDays int
+	maxSeries, maxDays, maxGrouped int
 }
 
 // New returns an empty store.
 func New() *Store {
-	return &Store{tenants: map[string]*tenant{}, maxSeries: MaxSeries, maxDays: maxDaysInAll}
+	return &Store{tenants: map[string]*tenant{}, maxSeries: MaxSeries, maxDays: maxDaysInAll, maxGrouped: maxGroupedDays}
 }
 
 // countsOf returns what an outcome counts for.
@@ -109,7 +120,7 @@ func countsOf(o *decision.Outcome, impression bool) (c Counts) {
 
 // Record counts an outcome on its own day; now is the time of the log. One of a day that
 // is not stored any more is dropped.
-func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, now decision.Time) {
+func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, now decision.Time, level uint8) {
 	c := countsOf(o, impression)
 	if c == (Counts{}) {
 		return
@@ -118,7 +129,11 @@ func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, no
 	if o.OfferID != "" {
 		at = place{o.OfferID, o.CategoryID, o.ChannelID}
 	}
-	s.count(tenantID, at, decision.DateOf(decision.Time(o.At)), c, now)
+	group := noGroup
+	if level >= Level {
+		group = groupOf(o)
+	}
+	s.count(tenantID, at, decision.DateOf(decision.Time(o.At)), group, c, now)
 }
 
 // Answer counts one answer to a variant of a trial, in a store of trials.
@@ -127,15 +142,15 @@ func (s *Store) Answer(tenantID, trial, variant string, positive bool, at, now d
 	if positive {
 		c.Positives = 1
 	}
-	s.count(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), c, now)
+	s.count(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), noGroup, c, now)
 }
 
 // Unanswer takes back that an answer that was not positive counted.
 func (s *Store) Unanswer(tenantID, trial, variant string, at decision.Time) {
-	s.uncount(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), Counts{Responses: 1})
+	s.uncount(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), noGroup, Counts{Responses: 1})
 }
 
-func (s *Store) count(tenantID string, at place, date decision.Date, c Counts, now decision.Time) {
+func (s *Store) count(tenantID string, at place, date decision.Date, group int, c Counts, now decision.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.tenants[tenantID]
@@ -150,14 +165,16 @@ func (s *Store) count(tenantID string, at place, date decision.Date, c Counts, n
 	if date < t.first || date > t.today+1 {
 		return
 	}
-	s.add(t, at, date, c)
+	if one := s.add(t, at, date, c); group != noGroup {
+		s.addToGroup(t, one, date, group, c)
+	}
 	if t.days > s.maxDays {
 		s.forget(t, t.cut(s.maxDays*7/8))
 	}
 }
 
-// add counts on a day of a place.
-func (s *Store) add(t *tenant, at place, date decision.Date, c Counts) {
+// add counts on a day of a place, and returns its series.
+func (s *Store) add(t *tenant, at place, date decision.Date, c Counts) *series {
 	i, known := t.index[at]
 	if !known {
 		if len(t.series) >= s.maxSeries {
@@ -177,6 +194,7 @@ func (s *Store) add(t *tenant, at place, date decision.Date, c Counts) {
 	}
 	one.days[n].add(c)
 	t.sum += one.days[n].mix(one.hash)
+	return one
 }
 
 // own returns a series that nobody else reads.
@@ -185,6 +203,7 @@ func (s *Store) own(t *tenant, i int) *series {
 	if one.era != s.era {
 		c := *one
 		c.days, c.era = append(make([]day, 0, len(one.days)+8), one.days...), s.era
+		c.grouped = slices.Clone(one.grouped)
 		one = &c
 		t.series[i] = one
 	}
@@ -198,10 +217,10 @@ func (s *Store) Undo(tenantID string, o *decision.Outcome, impression bool) {
 	if o.OfferID != "" {
 		at = place{o.OfferID, o.CategoryID, o.ChannelID}
 	}
-	s.uncount(tenantID, at, decision.DateOf(decision.Time(o.At)), countsOf(o, impression))
+	s.uncount(tenantID, at, decision.DateOf(decision.Time(o.At)), groupOf(o), countsOf(o, impression))
 }
 
-func (s *Store) uncount(tenantID string, at place, date decision.Date, c Counts) {
+func (s *Store) uncount(tenantID string, at place, date decision.Date, group int, c Counts) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.tenants[tenantID]
@@ -219,10 +238,13 @@ func (s *Store) uncount(tenantID string, at place, date decision.Date, c Counts)
 	}
 	d := &one.days[n]
 	t.sum -= d.mix(one.hash)
-	d.Impressions -= min(d.Impressions, c.Impressions)
-	d.Responses -= min(d.Responses, c.Responses)
-	d.Positives -= min(d.Positives, c.Positives)
+	d.take(c)
 	t.sum += d.mix(one.hash)
+	if n, found := one.groupedFrom(date); found && group != noGroup {
+		counts := one.grouped[n].by[group]
+		counts.take(c)
+		s.setGroup(t, one, n, group, counts)
+	}
 }
 
 // makeRoom moves the eighth of the series whose last outcomes are the oldest to that of
@@ -270,12 +292,14 @@ func (s *Store) forget(t *tenant, first decision.Date) {
 	t.compact()
 }
 
-// shorten drops the first days of a series.
+// shorten drops the first days of a series, at least one.
 func (t *tenant) shorten(i, days int) {
 	one := *t.series[i] // the old one may be shared
 	for n := range days {
 		t.sum -= one.days[n].mix(one.hash)
 	}
+	grouped, _ := one.groupedFrom(one.days[days-1].date + 1)
+	t.dropGroups(&one, grouped)
 	one.days = one.days[days:]
 	t.days -= days
 	t.series[i] = &one

@@ -57,13 +57,13 @@ func TestRateIsOfImpressionsOrResponses(t *testing.T) {
 	} {
 		var f Figures
 		f.add(tc.counts)
-		f.finish()
+		f.finish(1)
 		if f.Rate == nil || *f.Rate != tc.want || f.CILower > tc.want || f.CIUpper <= tc.want || f.CIUpper-f.CILower > 0.2 {
 			t.Errorf("%+v: got %+v, want a rate of %g in its interval", tc.counts, f, tc.want)
 		}
 	}
 	var f Figures
-	if f.finish(); f.Rate != nil {
+	if f.finish(1); f.Rate != nil {
 		t.Errorf("without a contact: got a rate of %g, want none", *f.Rate)
 	}
 }
@@ -117,8 +117,9 @@ func TestAgainstTheReference(t *testing.T) {
 		}
 		at := now - decision.Time(rng.Int64N(20*dayMs)*int64(rng.IntN(2))) // half of them come late
 		r.o = outcome([]string{"", "a", "b", "c", "d"}[rng.IntN(5)], []string{"", "k1", "k2"}[rng.IntN(3)], []string{"web", "mail"}[rng.IntN(2)], "x", class, at)
+		r.o.CustomerID = fmt.Sprint(step % 97)
 		all = append(all, r)
-		s.Record("t", r.o, r.impression, now)
+		s.Record("t", r.o, r.impression, now, Level)
 		if step%50 > 0 {
 			continue
 		}
@@ -165,13 +166,13 @@ func compare(t *testing.T, s *Store, all []recorded, q Query, now decision.Time)
 func TestACaptureStays(t *testing.T) {
 	s := New()
 	for i := range 10 {
-		s.Record("t", outcome(fmt.Sprint(i%3), "", "", "x", decision.Positive, start), false, start)
+		s.Record("t", outcome(fmt.Sprint(i%3), "", "", "x", decision.Positive, start), false, start, Level)
 	}
 	c := s.Capture()
 	want := string(c.Append(nil))
 	for i := range 100 {
 		at := start + decision.Time(i*4*dayMs)
-		s.Record("t", outcome(fmt.Sprint(i%5), "", "", "x", decision.Negative, at), false, at)
+		s.Record("t", outcome(fmt.Sprint(i%5), "", "", "x", decision.Negative, at), false, at, Level)
 	}
 	s.Rename("t", []Name{{"1", "One"}})
 	if got := string(c.Append(nil)); got != want {
@@ -186,7 +187,7 @@ func TestBounds(t *testing.T) {
 	s.maxSeries = 64
 	for i := range 1000 {
 		at := start + decision.Time(i)
-		s.Record("t", outcome(fmt.Sprint("o", i), "", "web", "x", decision.Positive, at), false, at)
+		s.Record("t", outcome(fmt.Sprint("o", i), "", "web", "x", decision.Positive, at), false, at, Level)
 	}
 	r := s.Report("t", Query{Days: 7}, start)
 	if r.Total.Responses != 1000 || len(r.Offers) > 64 || len(r.Offers) < 48 {
@@ -200,7 +201,7 @@ func TestBounds(t *testing.T) {
 	s.maxDays = 100
 	for i := range 300 { // 30 days of ten offers
 		at := start + decision.Time(i/10*dayMs)
-		s.Record("t", outcome(fmt.Sprint(i%10), "", "", "x", decision.Positive, at), false, at)
+		s.Record("t", outcome(fmt.Sprint(i%10), "", "", "x", decision.Positive, at), false, at, Level)
 	}
 	now := start + 29*dayMs
 	if got := s.tenants["t"].days; got > 100 {
@@ -210,12 +211,12 @@ func TestBounds(t *testing.T) {
 		t.Errorf("the last week has %d responses, want 70", got)
 	}
 	// A quiet tenant's days of long ago go with the first new outcome.
-	s.Record("t", outcome("new", "", "", "x", decision.Positive, now+300*dayMs), false, now+300*dayMs)
+	s.Record("t", outcome("new", "", "", "x", decision.Positive, now+300*dayMs), false, now+300*dayMs, Level)
 	if got := s.tenants["t"]; len(got.series) != 1 || got.days != 1 {
 		t.Errorf("%d series and %d days after a year, want one", len(got.series), got.days)
 	}
 	for _, at := range []decision.Time{now, now + 302*dayMs} { // too old, and not yet
-		s.Record("t", outcome("new", "", "", "x", decision.Positive, at), false, now+300*dayMs)
+		s.Record("t", outcome("new", "", "", "x", decision.Positive, at), false, now+300*dayMs, Level)
 	}
 	if got := s.tenants["t"].days; got != 1 {
 		t.Errorf("outcomes of days that are not kept are counted: %d days", got)
@@ -233,7 +234,7 @@ func TestOrdersAndNames(t *testing.T) {
 			if i >= o.yes {
 				class = decision.Negative
 			}
-			s.Record("t", outcome(o.id, "", "", "x", class, start), false, start)
+			s.Record("t", outcome(o.id, "", "", "x", class, start), false, start, Level)
 		}
 	}
 	s.Rename("t", []Name{{"good", "Z"}, {"poor", "A"}, {"unseen", "B"}})
@@ -263,7 +264,7 @@ func TestOrdersAndNames(t *testing.T) {
 
 func FuzzRestore(f *testing.F) {
 	s := New()
-	s.Record("t", outcome("o", "c", "w", "x", decision.Positive, start), true, start)
+	s.Record("t", outcome("o", "c", "w", "x", decision.Positive, start), true, start, Level)
 	s.Rename("t", []Name{{"o", "O"}})
 	f.Add(string(s.Capture().Append(nil)))
 	f.Fuzz(func(t *testing.T, form string) {
@@ -280,7 +281,7 @@ func full(b *testing.B) *Store {
 	for d := keptDays - 1; d >= 0; d-- {
 		at := start - decision.Time(d*dayMs)
 		for i := range 20_000 {
-			s.Record("t", outcome(fmt.Sprint("offer-", i/2), fmt.Sprint("category-", i%40/2), []string{"web", "mail"}[i%2], "x", decision.Positive, at), false, at)
+			s.Record("t", outcome(fmt.Sprint("offer-", i/2), fmt.Sprint("category-", i%40/2), []string{"web", "mail"}[i%2], "x", decision.Positive, at), false, at, Level)
 		}
 	}
 	b.ReportMetric(float64(s.tenants["t"].days), "days")
@@ -307,7 +308,7 @@ func BenchmarkRecord(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
-		s.Record("t", all[i%len(all)], false, start)
+		s.Record("t", all[i%len(all)], false, start, Level)
 	}
 }
 

@@ -41,7 +41,7 @@ func (s *Store) Trial(tenantID, trial string) []TrialDay {
 			}
 			var f Figures
 			f.add(d.Counts)
-			f.finish()
+			f.finish(1)
 			days[at].Variants = append(days[at].Variants, TrialFigures{
 				Variant: one.category, Samples: f.Responses, Positives: f.Positives, Rate: *f.Rate, CILower: f.CILower, CIUpper: f.CIUpper,
 			})

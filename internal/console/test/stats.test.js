@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { liftRange } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { differ, interval, liftRange } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -48,4 +48,10 @@ test("30 % against 0.7 % is found in a week", (t) => {
 
 test("a loss of everything is worse", () => {
   for (const lift of [-120, -100, -99.9]) assert.ok(liftRange(lift, 10)[1] < 0);
+});
+
+test("customers who return widen the range of an offer", () => {
+  const count = { responses: 1000, positives: 200 }, other = { responses: 1000, positives: 250 };
+  assert.deepEqual(interval({ ...count, designEffect: 10 }), interval({ responses: 100, positives: 20 }));
+  assert.deepEqual([differ(count, other), differ({ ...count, designEffect: 10 }, other)], [true, false]);
 });

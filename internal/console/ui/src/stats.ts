@@ -29,10 +29,16 @@ export function liftRange(lift: number, se: number): [number, number] {
   return se < 1.5 * ratio ? [ratio / factor - 100, ratio * factor - 100] : [lift - zSure * se, lift + zSure * se];
 }
 
-export interface Count { responses: number; positives: number; impressions?: number }
+export interface Count { responses: number; positives: number; impressions?: number; designEffect?: number }
 
 /** What a rate is of: impressions or, where there are fewer of them, answers. */
 export const contacts = (c: Count): number => Math.max(c.responses, c.impressions ?? 0);
+
+/** Wilson's interval of a count's share. Where customers return, the contacts are worth fewer independent ones. */
+export function interval(c: Count, z = z95): [number, number] {
+  const effect = c.designEffect ?? 1;
+  return wilson(c.positives / effect, contacts(c) / effect, z);
+}
 
 /** Whether two shares differ by more than chance explains: Newcombe's interval of the difference,
  *  made of both Wilson intervals, does not have 0 in it. */
@@ -40,7 +46,7 @@ export function differ(a: Count, b: Count, z = z95): boolean {
   const n = contacts(a), m = contacts(b);
   if (!n || !m) return false;
   const p = a.positives / n, q = b.positives / m;
-  const [pl, pu] = wilson(a.positives, n, z), [ql, qu] = wilson(b.positives, m, z);
+  const [pl, pu] = interval(a, z), [ql, qu] = interval(b, z);
   const d = p - q;
   return d - Math.hypot(p - pl, qu - q) > 0 || d + Math.hypot(pu - p, q - ql) < 0;
 }
@@ -65,7 +71,7 @@ export function change(days: Count[], earlier: Count): { days: number; before: C
  *  or more than twice of what it was. */
 function suspect(o: Count & { previous: Count }, z: number): boolean {
   if (contacts(o) >= 30 && o.positives === contacts(o)) return true;
-  const [lower, upper] = wilson(o.positives, contacts(o), z), [least, most] = wilson(o.previous.positives, contacts(o.previous), z);
+  const [lower, upper] = interval(o, z), [least, most] = interval(o.previous, z);
   return upper < least / 2 || lower > most * 2;
 }
 

@@ -6,7 +6,7 @@ import { useGet, useGets } from "./api";
 import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
-import { average, change, contacts, differ, share, together, wilson, type Count } from "./stats";
+import { average, change, contacts, differ, interval, share, together, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { conclusion, ends, finding, mostResults } from "./verdict";
 
@@ -42,7 +42,7 @@ export function Today() {
 }
 
 /** The range of an offer's rate that chance explains, of one offer among all. */
-const range = (o: Offer, all: Offers): [number, number] => wilson(o.positives, contacts(o), together(all.pagination.total));
+const range = (o: Offer, all: Offers): [number, number] => interval(o, together(all.pagination.total));
 
 /** Whether an offer is accepted more or less than the average, by more than chance explains. */
 function tone(o: Offer, all: Offers, mean: number): Tone {
@@ -74,7 +74,7 @@ function Compared({ total, previous, days }: Offers) {
 
 /** Accepted by day with the range that chance explains; days come newest first. */
 export function ByDay({ days }: { days: (Count & { date: string; rate: number | null })[] }) {
-  const shown = [...days].reverse(), bands = shown.map((x) => (contacts(x) ? wilson(x.positives, contacts(x)) : [null, null]));
+  const shown = [...days].reverse(), bands = shown.map((x) => (contacts(x) ? interval(x) : [null, null]));
   return <Lines what="accepted by day" labels={shown.map((x) => day(x.date))}
     lines={[{ name: "Accepted", values: shown.map((x) => x.rate), lower: bands.map((b) => b[0]), upper: bands.map((b) => b[1]) }]} />;
 }
@@ -110,7 +110,7 @@ function Works() {
         </table>
       </Scroll>
       {without.length > 0 && <p class="quiet">The average leaves out {list(without.map((o) => o.name))}: there are no noes, or the share is far from last week's. Check that all answers arrive.</p>}
-      <p class="quiet">The ranges count each answer as another customer. If the same customers answer again and again, chance explains more than they show. Offers are shown to different customers. What one of them would rather have, <a href="#/play">Play</a> says.</p>
+      <p class="quiet">The ranges are wider where the same customers answer again and again. Offers are shown to different customers. What one of them would rather have, <a href="#/play">Play</a> says.</p>
     </section>
   );
 }

@@ -1281,7 +1281,7 @@ paths:
       summary: Get the results of an experiment
       description: |
         A sample is a decision with its first labelled outcome (positive or negative by its type) that happened since the start and was recorded while the experiment was
-        active. Where a model of the family learns from silence, decisions count when their reward window is over, and are `open` until then. An outcome belongs to the variant whose model it names in `modelId`, else to the one that its customer has. The champion is the base of
+        active. Where a model of the family learns from silence, decisions count when their reward window is over, and the answered ones are `open` until then. An outcome belongs to the variant whose model it names in `modelId`, else to the one that its customer has. The champion is the base of
         the comparison. `srm` checks the split on the customers who were assigned, `answers` on the samples. `shadow` is of the node that answers, since it knows the experiment
         as active: scores of the same requests by all models, which no client was given.
       parameters:
@@ -6923,7 +6923,7 @@ components:
         modelId: {type: string}
         samples: {type: integer, format: int64, description: "labelled outcomes, one of each decision"}
         positives: {type: integer, format: int64}
-        open: {type: integer, format: int64, description: labelled outcomes that count when the reward windows of their decisions are over}
+        open: {type: integer, format: int64, description: "labelled outcomes that count when the reward windows of their decisions are over; a decision that nobody has answered yet is not among them"}
         rate: {type: number, format: double, description: 0 without samples}
         ciLower: {type: number, format: double, description: Wilson's interval of 95 %}
         ciUpper: {type: number, format: double}

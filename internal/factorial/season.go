@@ -36,7 +36,7 @@ const (
 //
 // (N. E. Breslow, N. E. Day, Statistical Methods in Cancer Research II, chapter 4). Afterwards each
 // rate is θ_i, that of an average slot, with as much evidence as comparisons within slots give.
-// The steadier the rates look, the less of the correction is made: pooling has more power then.
+// That holds also where rates look steady: a mild season cannot be seen, and still makes winners.
 // Each series has one kind of exposures; slots of different series are never joined.
 func Adjust(observed []Observed, numeric bool, series ...Series) {
 	totals := make([]Part, len(observed))
@@ -61,18 +61,13 @@ func Adjust(observed []Observed, numeric bool, series ...Series) {
 	if len(s) < 2 {
 		return
 	}
-	share := s.unsteadiness(observed, totals)
-	if !(share > 0) {
-		return
-	}
 	effects := s.fit(totals, seasonPrior*squares/sum)
 	exposed := s.exposed(effects, make([]float64, len(totals)))
 	for i, worth := range s.worth(effects, exposed) {
 		if !(exposed[i] > 0) {
 			continue
 		}
-		// The mean and the variance both go that share of the way from the pooled ones.
-		o, season, scale := &observed[i], 1+share*(exposed[i]/totals[i].Trials-1), 1/(1+share*(exposed[i]/worth-1))
+		o, season, scale := &observed[i], exposed[i]/totals[i].Trials, worth/exposed[i]
 		trials := o.Trials() * scale
 		o.Sum, o.SumSq = o.Sum*scale, o.SumSq*scale
 		if numeric {
@@ -120,40 +115,6 @@ func summed(parts []Part) (sums []Part) {
 		sums[len(sums)-1].Sum += max(p.Sum, 0)
 	}
 	return sums
-}
-
-// unsteadiness returns how much of the season is to be taken out, from 0 to 1. It grows with the
-// largest z² of a slot, or a run of slots from the first on, against the pooled rates (score tests).
-// It is 1 from a z of 1.8 for two slots, and of 3.8 for a hundred. With a yes or no in its place, a
-// season just below the bound would stay in full.
-func (s Series) unsteadiness(observed []Observed, totals []Part) float64 {
-	bound, largest := 1+3*math.Log(float64(len(s))), 0.0
-	note := func(excess, variance float64) {
-		if variance > 1e-9 {
-			largest = max(largest, excess*excess/variance)
-		}
-	}
-	before := make([]float64, len(totals))
-	var runExcess, runVariance float64
-	for _, slot := range s {
-		var excess, variance float64
-		for _, p := range slot {
-			o, all := &observed[p.Of], totals[p.Of]
-			n := o.Trials()
-			if !(n > 0) {
-				continue
-			}
-			spread := max(o.SumSq-o.Sum*o.Sum/n, 0) / max(n-1, 1)
-			excess += p.Sum - p.Trials*all.Sum/all.Trials
-			variance += spread * p.Trials * (1 - p.Trials/all.Trials)
-			runVariance += spread * p.Trials * (1 - (2*before[p.Of]+p.Trials)/all.Trials)
-			before[p.Of] += p.Trials
-		}
-		runExcess += excess
-		note(excess, variance)
-		note(runExcess, runVariance)
-	}
-	return min(largest/bound, 1)
 }
 
 // fit returns s_t by iterative proportional fitting. Their mean over all trials is 1.

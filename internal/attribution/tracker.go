@@ -92,6 +92,15 @@ func (t *Tracker) Table(now int64) *Table {
 // Events returns how many exposures and rewards are remembered.
 func (t *Tracker) Events() int { return t.events }
 
+// Counts returns about how many counts its table has.
+func (t *Tracker) Counts() int {
+	n := len(t.table.cells) + len(t.table.young) + len(t.table.visits.classes) + len(t.table.visits.timed)
+	if t.table.days != nil {
+		n += len(t.table.days.counts)
+	}
+	return n
+}
+
 // EventsOf returns how many of them are a visitor's.
 func (t *Tracker) EventsOf(visitor string) int {
 	if j := t.visitors[visitor]; j != nil {

@@ -1,6 +1,7 @@
 package catalogue
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -24,6 +25,9 @@ type Tenant struct {
 	Ordinal uint32 `json:"-"`
 	Origin  Origin `json:"-"`
 }
+
+// Owner returns the tenant whose share of a node this one uses: itself, unless it is a sandbox.
+func (t Tenant) Owner() string { return cmp.Or(t.SandboxOf, t.ID) }
 
 // Sandbox is what only a tenant has that is there to try things out.
 type Sandbox struct {

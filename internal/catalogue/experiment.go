@@ -746,13 +746,15 @@ func (c *Catalogue) EachActive(f func(ActiveExperiment)) {
 // ExperimentTotals are figures of all experiments.
 type ExperimentTotals struct {
 	Active    int
-	Customers int    // assigned in running experiments
-	Dropped   uint64 // customers for whom there was no room
-	Sticky    int    // who keep a variant of an earlier split
+	Customers int            // assigned in running experiments
+	Dropped   uint64         // customers for whom there was no room
+	Sticky    int            // who keep a variant of an earlier split
+	ByTenant  map[string]int // Customers and Sticky together
 }
 
 // ExperimentTotals returns the present figures.
 func (c *Catalogue) ExperimentTotals() (s ExperimentTotals) {
+	s.ByTenant = map[string]int{}
 	for _, t := range c.tenants {
 		s.Active += len(t.active)
 		for x := range maps.Values(t.experiments) {
@@ -760,6 +762,7 @@ func (c *Catalogue) ExperimentTotals() (s ExperimentTotals) {
 				s.Customers += x.customers.Len()
 				s.Dropped += x.customers.Dropped() + x.overflow
 				s.Sticky += x.sticky.Len()
+				s.ByTenant[t.ID] += x.customers.Len() + x.sticky.Len()
 			}
 		}
 	}

@@ -31,6 +31,23 @@ type ModelRecord struct {
 	Lineage   Lineage
 }
 
+// Bytes estimates the memory of a model without what it learned.
+func (r *ModelRecord) Bytes() int {
+	const (
+		idle   = 2048 // its actor and its places in the directory and the catalogue
+		parsed = 4    // bytes for each byte of JSON that a learner reads
+	)
+	n := idle + len(r.Name) + len(r.Description) + len(r.Metrics) + len(r.InteractionFeatures) + len(r.EvolutionConfig)
+	n += parsed * (len(r.Config) + len(r.Predictors) + len(r.LearningConfig) + len(r.OutcomeWeights))
+	for _, metrics := range r.MetricsHistory {
+		n += 24 + len(metrics)
+	}
+	for i := range r.Versions {
+		n += 80 + len(r.Versions[i].Metrics)
+	}
+	return n
+}
+
 // RegistryPromotion is what the registry remembers of a model's status: the
 // last one before, and when, by whom and with which metrics the registry was last
 // asked to change it. Being displaced changes the status before alone.

@@ -87,6 +87,17 @@ func (s *Set) begin() {
 	}
 }
 
+// Bytes estimates the memory of what was counted.
+func (s *Set) Bytes() (n int) {
+	if s.rows == nil {
+		return 0
+	}
+	for _, t := range s.tables() {
+		n += 128 + t.Bytes(160)
+	}
+	return n
+}
+
 // Config returns the configuration.
 func (s *Set) Config() Config { return s.view.config }
 

@@ -52,3 +52,11 @@ func (im *image) addCounts(st *Stats) {
 	st.EvictedSummaries = sum.EvictedSummaries.Load()
 	st.Untracked = sum.Untracked.Load()
 }
+
+// SummaryBytes estimates the memory of a tenant's summaries.
+func (s *Store) SummaryBytes(tenant uint32) int64 {
+	if t := s.image.Load().tenant(tenant); t != nil {
+		return t.summaries.Bytes()
+	}
+	return 0
+}

@@ -27,6 +27,13 @@ type Learner interface {
 	StateJSON() (json.RawMessage, error)
 }
 
+// Sizer is a learner whose state takes memory.
+type Sizer interface {
+	// Bytes estimates the memory of the state and its view. Where outcomes change the state, it
+	// is called after every Publish, so it must cost no more than that and not allocate.
+	Bytes() int
+}
+
 // View scores. It is immutable, or atomic per arm or count: a reader never sees
 // half an update. Score does not allocate in the steady state unless an
 // explanation is asked for.

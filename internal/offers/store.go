@@ -369,6 +369,16 @@ func (s *Store) Rename(tenantID string, names []Name) {
 	t.names = next
 }
 
+// Bytes estimates the memory of a tenant's figures.
+func (s *Store) Bytes(tenantID string) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if t := s.tenants[tenantID]; t != nil {
+		return 256*len(t.series) + 16*t.days + 128*len(t.names)
+	}
+	return 0
+}
+
 // Names returns a tenant's names of offers, which are not to be changed.
 func (s *Store) Names(tenantID string) map[string]string {
 	s.mu.Lock()

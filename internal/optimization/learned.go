@@ -72,6 +72,15 @@ func (l *Learned) Publish() *View {
 	return l.view
 }
 
+// Bytes estimates the memory of what was seen and learned.
+func (l *Learned) Bytes() int {
+	n := 350*l.tracker.Events() + 100*l.tracker.Counts()
+	if l.trained != nil {
+		n += l.trained.Bytes()
+	}
+	return n
+}
+
 // Record records an event as of a time.
 func (l *Learned) Record(e *Event, now int64) Outcome {
 	l.view = nil

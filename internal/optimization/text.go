@@ -26,3 +26,14 @@ func (p *Plan) CheckText() error {
 	}
 	return nil
 }
+
+// Bytes estimates the memory of the plan with its definition, which has the levels once more.
+func (p *Plan) Bytes() int {
+	n := 8192 // an optimization that has seen nothing
+	for _, levels := range p.fragments {
+		for _, level := range levels {
+			n += 2 * len(level)
+		}
+	}
+	return n
+}

@@ -107,6 +107,18 @@ func (t *Table) Counts() (customers, summaries, onDisk int64) {
 	return customers, summaries, onDisk
 }
 
+// Bytes estimates the memory of the table: docs/operations.md has the figures.
+func (t *Table) Bytes() (n int64) {
+	for i := range t.shards {
+		if sh := t.shards[i].Load(); sh != nil {
+			sh.mu.RLock()
+			n += 62*sh.customerCount + 48*sh.rowCount + 8*int64(len(sh.onDisk.slots))
+			sh.mu.RUnlock()
+		}
+	}
+	return n
+}
+
 // Drop ends the table: its records on disk go, too.
 func (t *Table) Drop() {
 	t.dropped.Store(true)

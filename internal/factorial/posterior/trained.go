@@ -23,6 +23,7 @@ type Trained struct {
 	exposures uint64
 	trials    float64
 	rewards   float64
+	bytes     int
 }
 
 // Variant is what was learned of a variant.
@@ -38,11 +39,16 @@ type Variant struct {
 	Expected Estimate
 }
 
+// Bytes estimates its memory.
+func (t *Trained) Bytes() int { return t.bytes }
+
 // derive computes what follows from the rest.
 func (t *Trained) derive(s *factorial.Space) {
 	t.winners = make([]uint16, len(t.rows))
+	t.bytes = 64 * len(t.variants)
 	for r := range t.rows {
 		row := &t.rows[r]
+		t.bytes += 48 + 8*len(row.runs)
 		t.winners[r] = uint16(row.winner())
 		for i := range row.runs {
 			t.variants[row.runs[i].variant].ProbBest += row.share * float64(row.count(i)) / float64(t.draws)

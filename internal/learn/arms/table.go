@@ -49,6 +49,7 @@ func (c *Cell[S, P]) Load() *P { return c.published.Load() }
 type Table[S, P any] struct {
 	cells   []*Cell[S, P]
 	touched *Cell[S, P] // the last one since Publish
+	text    int         // bytes of the ids
 
 	slots  atomic.Pointer[[]atomic.Pointer[Cell[S, P]]]
 	listed atomic.Pointer[[]*Cell[S, P]] // published cells, in order of arrival
@@ -70,6 +71,12 @@ var seed = maphash.MakeSeed()
 
 // Len returns how many arms the owner has added.
 func (t *Table[S, P]) Len() int { return len(t.cells) }
+
+// Bytes estimates the memory of the table, where the S and the P of an arm have so many bytes.
+func (t *Table[S, P]) Bytes(each int) int {
+	const arm = 96 // its cell, its slots and its places in the lists
+	return len(t.cells)*(arm+each) + t.text
+}
 
 // Find returns the arm of an offer, nil when there is none.
 func (t *Table[S, P]) Find(id string) *Cell[S, P] {
@@ -104,7 +111,7 @@ func (t *Table[S, P]) Add(id string) *Cell[S, P] {
 	}
 	c := &Cell[S, P]{ID: intern.Clone(id)}
 	t.place(slots, c)
-	t.cells = append(t.cells, c)
+	t.cells, t.text = append(t.cells, c), t.text+len(id)
 	return c
 }
 

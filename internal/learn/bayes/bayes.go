@@ -131,3 +131,6 @@ func (l *Learner) ResetInput(name string) bool {
 	l.view = nil
 	return true
 }
+
+// Bytes implements learn.Sizer.
+func (l *Learner) Bytes() int { return 600*len(l.model.fields) + 150*l.model.cells }

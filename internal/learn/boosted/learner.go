@@ -69,3 +69,15 @@ func (l *learner) Publish() learn.View { return l.forest }
 func (l *learner) AppendState(dst []byte) []byte { return l.state.append(dst) }
 
 func (l *learner) StateJSON() (json.RawMessage, error) { return l.state.json() }
+
+// Bytes implements learn.Sizer.
+func (l *learner) Bytes() int {
+	n := len(l.state.source) + 32*len(l.forest.nodes)
+	for _, c := range l.state.columns {
+		n += 128 + len(c.Name)
+		for _, category := range c.Categories {
+			n += 64 + len(category)
+		}
+	}
+	return n
+}

@@ -64,6 +64,7 @@ type Learner struct {
 	grown          bool // the encoders or the prior changed since the last Publish
 	learned        bool // since the last Publish
 	unbounded      bool // see SetBounded
+	offerWeights   int  // of the offers' rows, for Bytes; 0: they are to be counted
 
 	// Memory of Observe.
 	features, offerTraits []feature
@@ -234,6 +235,30 @@ func (l *Learner) room(other *encoder) int {
 	return maxWeights / len(other.groups)
 }
 
+// Bytes implements learn.Sizer.
+func (l *Learner) Bytes() int {
+	const weight, row, input, column = 44, 160, 400, 64
+	if l.offerWeights == 0 && l.offers.Len() > 0 {
+		for _, c := range l.offers.Owned() {
+			l.offerWeights += len(c.State.w)
+		}
+	}
+	n := l.offers.Bytes(row) + weight*l.offerWeights + 8*len(l.prior.variance)*len(l.customer.groups)
+	for _, r := range l.rows {
+		n += row + weight*len(r.w)
+	}
+	for _, factors := range l.prior.factors {
+		n += 8 * len(factors)
+	}
+	for _, e := range [...]*encoder{&l.customer, &l.traits} {
+		n += e.text + column*len(e.groups)
+		for i := range e.inputs {
+			n += input + 16*len(e.inputs[i].knots) // with the sample
+		}
+	}
+	return n
+}
+
 // mostOffers returns how many offers' rows the memory permits.
 func (l *Learner) mostOffers() int { return max(maxWeights/len(l.customer.groups), 100) }
 
@@ -247,6 +272,9 @@ func (l *Learner) partsOf(ex *learn.Example, c *arms.Cell[offer, rowView]) {
 	}
 	if c != nil {
 		l.offers.Touch(c)
+		if l.offerWeights > 0 {
+			l.offerWeights += len(l.customer.groups) - len(c.State.w)
+		}
 		l.parts = append(l.parts, part{&c.State.row, 1})
 	}
 	for _, p := range l.parts {
@@ -284,7 +312,7 @@ func (l *Learner) offer(id string) *arms.Cell[offer, rowView] {
 // outcome is longest ago go.
 func (l *Learner) evict() {
 	l.offers = l.offers.WithRoom(func(o *offer) int64 { return int64(o.seen) })
-	l.grown = true
+	l.grown, l.offerWeights = true, 0
 }
 
 // each calls f for every row in the order of the state.
@@ -324,6 +352,7 @@ func (l *Learner) ResetArm(offerID string, rate, mass float64) {
 		known := l.prior.variance[groupOffer][0] * r.n
 		r.w[0] = (math.Log(p/(1-p)) - l.rows[0].w[0]) * known / (1 + known)
 	}
+	l.offerWeights -= min(len(c.State.w)-len(r.w), l.offerWeights)
 	c.State.row = r
 	l.offers.Touch(c)
 	l.learned = true

@@ -31,6 +31,7 @@ type encoder struct {
 	hats    int
 	missing bool // whether there are features of missing attributes
 	most    int
+	text    int // bytes of the names and values
 }
 
 // input is one attribute.
@@ -166,7 +167,7 @@ func (e *encoder) grow(row decision.Row, uses func(string) bool, room int) (grow
 			if e.missing {
 				in.missing = e.add(in.group(kindMissing), 1)
 			}
-			e.inputs = slices.Insert(e.inputs, at, in)
+			e.inputs, e.text = slices.Insert(e.inputs, at, in), e.text+len(in.name)
 			grown = true
 		}
 		for i := range values {
@@ -210,7 +211,7 @@ func (in *input) grow(v *decision.Field, e *encoder, room int) bool {
 		in.shared = false
 	}
 	at := e.add(in.group(kindValue), 1)
-	in.values[strings.Clone(value)] = at
+	in.values[strings.Clone(value)], e.text = at, e.text+len(value)
 	in.arrived = append(in.arrived, at)
 	return true
 }

@@ -149,10 +149,11 @@ func (e *encoder) restore(attributes []attributeDoc) error {
 			in.values = make(map[string]int32, len(d.Values))
 		}
 		for _, v := range d.Values {
-			in.values[v.Value] = v.Feature
+			in.values[v.Value], e.text = v.Feature, e.text+len(v.Value)
 			in.arrived = append(in.arrived, v.Feature)
 			features = append(features, feature{v.Feature, float64(in.group(kindValue))})
 		}
+		e.text += len(d.Name)
 		at, found := e.seek(0, d.Name)
 		if found {
 			return fmt.Errorf("%q is listed twice", d.Name)

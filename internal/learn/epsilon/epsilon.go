@@ -189,3 +189,6 @@ func (l *Learner) Publish() learn.View {
 	l.view.setEpsilon(l.epsilon())
 	return l.view
 }
+
+// Bytes implements learn.Sizer.
+func (l *Learner) Bytes() int { return l.table.Bytes(48) }

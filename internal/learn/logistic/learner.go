@@ -62,3 +62,15 @@ func (l *learner) ResetInput(name string) bool {
 	l.table = &next
 	return true
 }
+
+// Bytes implements learn.Sizer.
+func (l *learner) Bytes() int {
+	n := 8 * len(l.table.crosses)
+	for _, f := range l.table.fields {
+		n += 128 + len(f.name)
+		for category := range f.categories {
+			n += 48 + len(category)
+		}
+	}
+	return n
+}

@@ -47,3 +47,16 @@ func (l *learner) Publish() learn.View { return l.view }
 func (l *learner) AppendState(dst []byte) []byte { return l.view.model.append(dst) }
 
 func (l *learner) StateJSON() (json.RawMessage, error) { return l.view.model.json() }
+
+// Bytes implements learn.Sizer.
+func (l *learner) Bytes() int {
+	m := l.view.model
+	n := 8 * (len(m.w1) + len(l.view.offers))
+	for _, t := range [...]*table{&m.users, &m.items} {
+		n += 4 * len(t.vectors)
+		for _, id := range t.ids {
+			n += 64 + len(id)
+		}
+	}
+	return n
+}

@@ -21,6 +21,7 @@ type learner struct {
 	bias        *feature
 	fields      []field  // ascending by name
 	features    int      // of all fields
+	bytes       int      // as of the view
 	crosses     *crosses // nil: there are none yet
 	progressive progressive
 

@@ -26,6 +26,7 @@ type field struct {
 	usual      *usual
 	number     *feature // nil for a field of categories
 	categories map[string]*feature
+	text       int  // bytes of the categories
 	shared     bool // categories is in a view, so that adding to it takes a copy
 }
 
@@ -94,7 +95,7 @@ func (f *field) addCategory(value string) *feature {
 		}
 		f.shared = false
 	}
-	f.categories[value] = ft
+	f.categories[value], f.text = ft, f.text+len(value)
 	return ft
 }
 
@@ -112,4 +113,22 @@ func (l *learner) each(f func(ft *feature, in *field, category string)) {
 			f(in.categories[c], in, c)
 		}
 	}
+}
+
+// Bytes implements learn.Sizer.
+func (l *learner) Bytes() int { return l.bytes }
+
+// measure estimates the memory, once for each new view. Cost: O(fields).
+func (l *learner) measure() int {
+	n := 100 * l.features
+	for i := range l.fields {
+		f := &l.fields[i]
+		if n += 200 + len(f.name) + f.text; f.number != nil && f.number.scaled != nil {
+			n += 200 + 8*sampled
+		}
+	}
+	if l.crosses != nil {
+		n += 33 * encode.CrossBuckets
+	}
+	return n
 }

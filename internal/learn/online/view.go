@@ -46,6 +46,7 @@ func (l *learner) Publish() learn.View {
 	}
 	if l.view == nil || l.grown {
 		l.grown = false
+		l.bytes = l.measure()
 		l.view = &view{bias: l.bias, fields: slices.Clone(l.fields), crosses: l.crosses, crossed: l.cfg.crosses}
 		for i := range l.fields {
 			l.fields[i].shared = true

@@ -246,3 +246,6 @@ func (l *Learner) Publish() learn.View {
 	l.table.Publish(func(a *storedArm) *posterior { return a.belief })
 	return l.view
 }
+
+// Bytes implements learn.Sizer.
+func (l *Learner) Bytes() int { return l.table.Bytes(64) }

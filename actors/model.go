@@ -31,6 +31,8 @@ type modelActor struct {
 	unloaded   *Captured
 	outdated   bool // see Captured; until the next reset
 	*workspace      // while a change is made
+
+	learned, counted charge // for the learner and the evidence
 }
 
 // workspace is the memory in which a change makes examples of outcomes. Actors share it, as
@@ -120,6 +122,8 @@ func (a *modelActor) Receive(ctx actor.Context) {
 	case stateJSON:
 		msg.reply <- a.stateJSON()
 	case stop:
+		a.learned.set(a.model.account, 0)
+		a.counted.set(a.model.account, 0)
 		ctx.Stop(ctx.Self())
 		msg.pending.Done()
 	}
@@ -175,6 +179,12 @@ func (a *modelActor) publish() {
 	}
 	if last == nil || *last != next {
 		a.model.published.Store(&next)
+	}
+	a.counted.set(a.model.account, a.evidence.Bytes())
+	if l, ok := a.learner.(learn.Sizer); !ok {
+		a.learned.set(a.model.account, 0)
+	} else if last == nil || last.View != next.View || a.typ.Learns(a.spec) {
+		a.learned.set(a.model.account, l.Bytes())
 	}
 }
 

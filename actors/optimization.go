@@ -32,10 +32,11 @@ type PublishedOptimization struct {
 // OptimizationInitial is what an optimization starts from: a binary state or a fault,
 // both from a snapshot, or nothing.
 type OptimizationInitial struct {
-	ID    string
-	Plan  *optimization.Plan
-	State []byte
-	Fault *Fault
+	ID      string
+	Plan    *optimization.Plan
+	State   []byte
+	Fault   *Fault
+	Account Account // as that of a model
 }
 
 // RecordEvents brings exposures and rewards of one optimization as of a time.
@@ -88,7 +89,7 @@ type digest struct{ reply chan<- Captured }
 // SpawnOptimization starts an optimization's actor.
 func (s *System) SpawnOptimization(b OptimizationInitial) *Optimization {
 	o := &Optimization{id: b.ID, root: s.actors.Root, gone: make(chan struct{})}
-	a := &optimizationActor{handle: o, plan: b.Plan, fault: b.Fault, log: s.log, onFault: s.onFault}
+	a := &optimizationActor{handle: o, plan: b.Plan, fault: b.Fault, log: s.log, onFault: s.onFault, account: b.Account}
 	a.begin(b.State)
 	a.publish()
 	o.pid = s.spawn(a)
@@ -162,6 +163,8 @@ type optimizationActor struct {
 	unloaded []byte
 	log      zerolog.Logger
 	onFault  func(id string, f *Fault)
+	account  Account
+	charged  charge
 }
 
 func (a *optimizationActor) begin(state []byte) {
@@ -211,6 +214,7 @@ func (a *optimizationActor) Receive(ctx actor.Context) {
 	case digest:
 		msg.reply <- a.captured(func() []byte { return a.learned.AppendDigest([]byte{}) })
 	case stop:
+		a.charged.set(a.account, 0)
 		ctx.Stop(ctx.Self())
 		msg.pending.Done()
 	case *actor.Stopped:
@@ -260,6 +264,11 @@ func (a *optimizationActor) fail(index uint64, reason string) {
 }
 
 func (a *optimizationActor) publish() {
+	bytes := a.plan.Bytes()
+	if a.learned != nil {
+		bytes += a.learned.Bytes()
+	}
+	a.charged.set(a.account, bytes)
 	next := PublishedOptimization{Fault: a.fault}
 	if a.fault == nil {
 		next.View = a.learned.Publish()

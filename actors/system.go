@@ -80,6 +80,8 @@ type Model struct {
 	root      *actor.RootContext
 	pid       *actor.PID
 	published atomic.Pointer[Published]
+	account   Account
+	held      charge // see Hold
 
 	mu      sync.Mutex
 	stopped bool
@@ -95,6 +97,8 @@ type Initial struct {
 	State []byte
 	Fault *Fault
 	Index uint64 // log index of the entry that makes the model
+	// Account is charged for the state before the write that changes it has passed; nil: none is.
+	Account Account
 
 	Evidence      evidence.Config
 	EvidenceState []byte // besides State; nil: none
@@ -106,7 +110,7 @@ type Initial struct {
 // Spawn starts a model's actor. A model whose learner cannot be made starts
 // faulted: the entry is in the log and the other nodes see the same.
 func (s *System) Spawn(b Initial) *Model {
-	m := &Model{id: b.ID, root: s.actors.Root}
+	m := &Model{id: b.ID, root: s.actors.Root, account: b.Account}
 	a := &modelActor{model: m, system: s, spec: b.Spec, evidence: evidence.New(b.Evidence)}
 	a.typ, _ = types.Of(b.Spec.Type)
 	a.begin(b)
@@ -153,6 +157,7 @@ func (m *Model) Stop(p *Pending) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.stopped = true
+	m.Hold(0)
 	m.send(stop{p})
 }
 

@@ -19,6 +19,8 @@ type Tenant struct {
 	Until Time   `json:"until,omitempty"`
 	// Attempt names the last attempt to move it.
 	Attempt string `json:"attempt,omitempty"`
+	// MemoryBytes estimates its memory with its sandboxes; only the list of tenants has it.
+	MemoryBytes int64 `json:"memoryBytes,omitempty"`
 }
 
 // Sandbox is a sandbox with the key to it, which is shown this once.

@@ -4521,7 +4521,13 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
           example: {error: {code: INTERNAL, message: "an internal error; the log of the node has it under the request id", status: 500, requestId: req-5f2b8d1c9a04-1}}
     Unavailable:
-      description: not now; nothing was changed, and trying again is safe
+      description: >-
+        not now; nothing was changed, and trying again is safe. Among the reasons:
+        `memory_full`, the node's memory runs short;
+        `tenant_memory`, the tenant with its sandboxes has reached its quota of memory, and must delete or reset models;
+        `tenant_share`, it sends outcomes faster than its share of the log takes them;
+        `body_memory` and `answer_memory`, the memory for large requests or for large answers is in use;
+        `reads_busy`, a read waited 30 seconds for its turn.
       headers:
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
       content:
@@ -4593,7 +4599,7 @@ components:
           schema: {$ref: "#/components/schemas/V2Error"}
           example: {error: {code: internal, message: "an internal error; the log of the node has it under the request id"}, meta: {request_id: req-5f2b8d1c9a04-1}}
     V2Unavailable:
-      description: not now; nothing was changed, and trying again is safe
+      description: not now; nothing was changed, and trying again is safe. The reasons are those of /api/v1, such as `tenant_memory`, `answer_memory` and `reads_busy`
       headers:
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
       content:
@@ -6437,6 +6443,7 @@ components:
         place: {type: string, enum: [copying, leaving, left, arriving, entering], description: "of a tenant that moves to another cluster, or from one"}
         until: {type: string, format: date-time, description: "when it is at home again unless somebody moves it on"}
         attempt: {type: string, description: the last attempt to move it}
+        memoryBytes: {type: integer, format: int64, description: "in the list of tenants: an estimate of its memory with its sandboxes, on the node that answers; left out for 0"}
     TenantMove:
       type: object
       required: [place]

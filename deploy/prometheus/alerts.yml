@@ -100,6 +100,13 @@ groups:
           summary: "Memory of {{ $labels.instance }} runs short: it takes no writes that need more"
           runbook: docs/runbook.md#praetormemoryfull
 
+      - alert: PraetorTenantMemory
+        expr: increase(praetor_tenant_memory_refusals_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A tenant has reached its quota of memory on {{ $labels.instance }}: its writes are refused"
+          runbook: docs/runbook.md#praetortenantmemory
+
       - alert: PraetorRetentionWaits
         expr: praetor_retention_waits == 1
         labels: {severity: warning}

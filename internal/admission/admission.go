@@ -39,6 +39,7 @@ const (
 type Shares struct {
 	tenants sync.Map
 	wide    Share // of all tenants, see Enter
+	charged atomic.Int64
 
 	latest   string       // tenant with a write; the apply goroutine's
 	latestAt time.Time    // the same
@@ -72,7 +73,7 @@ func (s *Shares) Of(tenant string) *Share {
 	if v, ok := s.tenants.Load(tenant); ok {
 		return v.(*Share)
 	}
-	v, _ := s.tenants.LoadOrStore(tenant, new(Share))
+	v, _ := s.tenants.LoadOrStore(tenant, &Share{memory: Account{all: &s.charged}})
 	return v.(*Share)
 }
 
@@ -81,6 +82,7 @@ func (s *Shares) Drop(tenant string) { s.tenants.Delete(tenant) }
 // Share is one tenant's.
 type Share struct {
 	Backlog Backlog
+	memory  Account
 
 	all, ofFamily atomic.Int64 // see SetLearners
 

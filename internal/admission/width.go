@@ -7,8 +7,10 @@ import (
 )
 
 // What wide outcomes cost is estimated in weights that models change or add. A weight of a
-// contextual bandit is the unit: about 40 bytes.
+// contextual bandit is the unit.
 const (
+	// WeightBytes is about the memory of a weight.
+	WeightBytes = 40
 	// UpdateWeights is how many weights count as one update.
 	UpdateWeights = 128
 	// MaxWeights is what one outcome may cost, and so one command.

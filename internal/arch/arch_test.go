@@ -95,7 +95,7 @@ var may = map[string][]string{
 	},
 	// The use cases. Each knows the core and the use cases that it builds on, never the engine,
 	// which puts them together.
-	"internal/engine/core":       {"cluster", "internal/catalogue", "internal/command", "internal/decision", "internal/learn", "internal/learn/types", "internal/machine", "internal/part", "internal/part/loss", "internal/trace", "internal/vault"},
+	"internal/engine/core":       {"cluster", "internal/catalogue", "internal/command", "internal/decision", "internal/labels", "internal/learn", "internal/learn/types", "internal/machine", "internal/part", "internal/part/loss", "internal/trace", "internal/vault"},
 	"internal/engine/access":     {"internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/machine", "internal/modelconfig"},
 	"internal/engine/cells":      {"internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/machine", "internal/pending", "internal/state", "internal/wire"},
 	"internal/engine/jobs":       {"internal/catalogue", "internal/decision", "internal/engine/core", "internal/idempotency", "internal/learn"},

@@ -2,10 +2,16 @@ package engine
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/pending"
 )
 
 // A node that runs short of memory refuses what would make it grow, goes on scoring and
@@ -35,4 +41,135 @@ func TestShortMemoryRefusesGrowth(t *testing.T) {
 	}
 	n.Memory.Full.Store(false)
 	n.record(outcome("click", "c", "o"))
+}
+
+// wide returns outcomes that each add about 100 KB to a contextual bandit.
+func wide(from, count int) []machine.OutcomeInput {
+	var row decision.Row
+	for i := range 250 {
+		row = append(row, number(fmt.Sprintf("a%03d", i), 1)...)
+	}
+	all := make([]machine.OutcomeInput, count)
+	for i := range all {
+		all[i].Outcome = decision.Outcome{Type: "click", CustomerID: "c", OfferID: fmt.Sprint("o", from+i), Attributes: row}
+	}
+	return all
+}
+
+func (n *node) memoryOf(tenant string) int64 { return n.Machine.Shares.Account(tenant).Bytes() }
+
+// A tenant that fills the memory is refused, also in its sandboxes and within one request. The
+// others go on, and so does the tenant when it has deleted a model.
+func TestATenantHasAQuotaOfMemory(t *testing.T) {
+	n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else sets the room
+	n.newTenant("quiet")
+	sandbox, _, err := n.Access.CreateSandbox(n.ctx, n.w())
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := n.model("m", decision.ContextualBandit)
+	const room = 10 << 20
+	n.Memory.Room.Store(room)
+	refused := func(what string, err error) {
+		t.Helper()
+		if !core.OverQuota(err) || decision.KindOf(err) != decision.KindUnavailable {
+			t.Errorf("%s: %v, want it unavailable, tenant_memory", what, err)
+		}
+	}
+	results, _, err := n.Outcomes.Respond(n.ctx, n.w(), now(), wide(0, 200), nil)
+	if err != nil || results[0].Err != nil {
+		t.Fatalf("the first outcome: %v", err)
+	}
+	refused("the last outcome", results[len(results)-1].Err)
+	if got := n.memoryOf("t1"); got < room*7/10 || got > room*8/10 {
+		t.Errorf("the tenant has %d bytes, want nearly four fifths of %d", got, room)
+	}
+
+	n.Memory.Room.Store(room * 9 / 10) // something else has grown
+	_, _, err = n.Registry.UpdateModel(n.ctx, n.w(), m.ID, with(t, catalogue.ModelFields{}, "config", `{}`))
+	refused("a configuration", err)
+	_, _, err = n.Registry.RestoreVersion(n.ctx, n.w(), m.ID, 1)
+	refused("a version", err)
+	if _, _, err := n.Registry.UpdateModel(n.ctx, n.w(), m.ID, with(t, catalogue.ModelFields{}, "status", `"active"`)); err != nil {
+		t.Errorf("a status: %v", err)
+	}
+	n.score(m.ID, "o1", nil)
+	n.tenant = sandbox.TenantID
+	_, _, err = n.Registry.CreateModel(n.ctx, n.w(), fields(t, "m", decision.ThompsonBandit))
+	refused("a model in its sandbox", err)
+	if err := n.TakesWrites(); err != nil {
+		t.Errorf("/readyz?for=writes: %v", err)
+	}
+	n.tenant = "quiet"
+	n.model("m", decision.ContextualBandit)
+	n.record(mixed(100)...)
+	if allocs := testing.AllocsPerRun(100, func() { _ = n.Memory.Admit("quiet", 0) }); allocs != 0 {
+		t.Errorf("Admit() allocates %v times", allocs)
+	}
+	list, err := n.Access.Tenants(core.Page{Limit: 10})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, got := range list.Items {
+		if large := got.MemoryBytes > room/2; large != (got.ID == "t1") {
+			t.Errorf("the list has %d bytes for %s", got.MemoryBytes, got.ID)
+		}
+	}
+
+	n.tenant = "t1"
+	if _, err := n.Registry.DeleteModel(n.ctx, n.w(), m.ID, true); err != nil {
+		t.Fatal(err)
+	}
+	n.model("next", decision.ContextualBandit)
+	n.record(wide(0, 10)...)
+}
+
+// What models and optimizations are charged survives a restart, and ends with their tenant.
+func TestChargesEndWithTheirTenant(t *testing.T) {
+	n := fresh(t)
+	n.model("m", decision.ContextualBandit)
+	n.model("configured", decision.ThompsonBandit, "metrics", `{"note":"`+strings.Repeat("x", 10_000)+`"}`)
+	n.record(wide(0, 10)...)
+	before := n.Machine.Shares.Charged()
+	if before < 1e6 {
+		t.Errorf("%d bytes are charged, want over a million", before)
+	}
+	until(t, n.ctx, func() bool { return n.memoryOf("t1") > before }) // with its customers
+	if err := n.TakeSnapshot(n.ctx); err != nil {
+		t.Fatal(err)
+	}
+	n = n.restart(t)
+	if got := n.Machine.Shares.Charged(); got < before*9/10 || got > before*11/10 {
+		t.Errorf("after a restart %d bytes are charged, want about %d", got, before)
+	}
+	if _, err := n.Access.DeleteTenant(n.ctx, core.Write{Principal: core.Principal{Role: decision.RoleOperator}}, "t1"); err != nil {
+		t.Fatal(err)
+	}
+	if got := n.Machine.Shares.Charged(); got != 0 {
+		t.Errorf("without a tenant %d bytes are charged", got)
+	}
+}
+
+// The silence of a tenant beyond its quota is dropped, and does not hold up that of others.
+func TestSilenceNextToATenantBeyondItsQuota(t *testing.T) {
+	n := fresh(t, quick, func(c *Config) { c.MaxMemory = 0 })
+	m := n.model("m", decision.ContextualBandit)
+	n.newTenant("large")
+	n.tenant = "large"
+	n.model("m", decision.ContextualBandit)
+	n.record(wide(0, 50)...)
+	n.Memory.Room.Store(n.Machine.Shares.Charged() + 500_000)
+	n.tenant = "t1"
+	n.decide(m.ID, "C1", travel)
+	due, _ := n.local.pending.Due(now()+2*learn.DefaultRewardWindow, func(string, string) bool { return true })
+	due.Silent = append(due.Silent, pending.Match{ID: "d", TenantID: "large", Tenant: n.Machine.Directory.Tenants()["large"].Ordinal, CustomerID: "C3"})
+	if err := n.Outcomes.ProposeSilence(n.ctx, &due); err != nil || n.Memory.Refusals.Load() == 0 {
+		t.Errorf("got %v after %d refusals, want no error after some", err, n.Memory.Refusals.Load())
+	}
+	if n.count() != 1 {
+		t.Errorf("the other tenant has %d interactions, want its silence", n.count())
+	}
+	if n.tenant = "large"; n.count() != 50 {
+		t.Errorf("the large tenant has %d interactions, want its 50 outcomes", n.count())
+	}
 }

@@ -35,6 +35,8 @@ type Stats struct {
 	DropWaits        bool    `metric:"retention_waits" help:"1 while lower limits on what is stored wait, since they would drop more than --max-drop at once."`
 	MemoryFull       bool    `metric:"memory_full" help:"1 while memory runs short: the node takes no writes that need memory."`
 	MaxMemory        uint64  `metric:"memory_limit_bytes" help:"What the node's memory is measured against, in bytes; 0: nothing."`
+	QuotaRefusals    uint64  `metric:"tenant_memory_refusals_total" help:"Writes that this node refused because their tenant had reached its quota of memory."`
+	LargestTenant    int64   `metric:"tenant_memory_largest_bytes" help:"Estimated memory of the largest tenant with its sandboxes, in bytes; GET /api/v1/tenants has that of each."`
 	Tenants          int     `metric:"tenants" help:"Tenants. The same on every node."`
 	TenantsMoving    int     `metric:"tenants_moving" help:"Tenants that are moving to another cluster, or from one. The same on every node."`
 	Models           int     `metric:"models" help:"Models. The same on every node."`
@@ -130,7 +132,9 @@ func (e *Engine) Stats() Stats {
 		if t.At(decision.TimeOf(time.Now())) != catalogue.Home {
 			s.TenantsMoving++
 		}
+		s.LargestTenant = max(s.LargestTenant, m.Shares.Account(t.Owner()).Bytes())
 	}
+	s.QuotaRefusals = e.Memory.Refusals.Load()
 	m.RLock()
 	a, x := m.Answers, m.Catalogue.ExperimentTotals()
 	s.Warehouses = m.Catalogue.Warehouses()

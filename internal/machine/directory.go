@@ -66,6 +66,7 @@ func (mr *Model) Record() *catalogue.ModelRecord { return mr.current.Load() }
 // replace publishes another record of the model.
 func (mr *Model) replace(rec *catalogue.ModelRecord) {
 	mr.current.Store(rec)
+	mr.Actor.Hold(rec.Bytes())
 	mr.directory.changes.Add(1)
 }
 

@@ -81,7 +81,7 @@ func (m *Machine) start(rec *catalogue.ModelRecord, b actors.Initial) *Model {
 // spawn is start without the model's tenant. Several goroutines may call it while nothing is applied.
 func (m *Machine) spawn(rec *catalogue.ModelRecord, b actors.Initial) *Model {
 	t := m.tenants[rec.TenantID]
-	b.Evidence, b.Spec.Family = modelconfig.EvidenceOf(&rec.Model, b.Spec), rec.Family
+	b.Evidence, b.Spec.Family, b.Account = modelconfig.EvidenceOf(&rec.Model, b.Spec), rec.Family, m.Shares.Account(t.Owner())
 	mr := &Model{ID: rec.ID, TenantID: rec.TenantID, Ordinal: t.Ordinal, Actor: m.actors.Spawn(b), track: m.track(rec), directory: &m.Directory}
 	mr.set(rec, b.Spec, &b.Evidence)
 	return mr

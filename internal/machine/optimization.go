@@ -73,7 +73,7 @@ func (m *Machine) startOptimization(o *optimization.Optimization, b actors.Optim
 	if err != nil {
 		return nil, err
 	}
-	b.ID, b.Plan = o.ID, plan
+	b.ID, b.Plan, b.Account = o.ID, plan, m.Shares.Account(m.tenants[o.TenantID].Owner())
 	rt := &Optimization{ID: o.ID, TenantID: o.TenantID, Plan: plan, Actor: m.actors.SpawnOptimization(b)}
 	m.serving[o.Sequence] = rt
 	m.refreshOptimization(o)

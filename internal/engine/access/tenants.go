@@ -46,11 +46,24 @@ func (s *Access) DeleteTenant(ctx context.Context, w core.Write, id string) (cor
 }
 
 // Tenants lists the tenants.
-func (s *Access) Tenants(page core.Page) (core.List[catalogue.Tenant], error) {
-	return core.ListOf(s.Core, page, func(c *catalogue.Catalogue, after uint64, limit int) ([]catalogue.Tenant, []uint64, int, error) {
-		items, sequences, total := c.Tenants("", after, limit)
+func (s *Access) Tenants(page core.Page) (core.List[Tenant], error) {
+	return core.ListOf(s.Core, page, func(c *catalogue.Catalogue, after uint64, limit int) ([]Tenant, []uint64, int, error) {
+		tenants, sequences, total := c.Tenants("", after, limit)
+		items := make([]Tenant, len(tenants))
+		for i, t := range tenants {
+			items[i].Tenant = t
+			if t.SandboxOf == "" {
+				items[i].MemoryBytes = s.Machine.Shares.Account(t.ID).Bytes()
+			}
+		}
 		return items, sequences, total, nil
 	})
+}
+
+// Tenant is a tenant as the operator's list shows it.
+type Tenant struct {
+	catalogue.Tenant
+	MemoryBytes int64 `json:"memoryBytes,omitempty"` // with its sandboxes, on this node
 }
 
 // maxScope bounds the families and the optimizations that a key is limited to.

@@ -118,7 +118,7 @@ func (s *Cells) Import(ctx context.Context, w core.Write, id, attempt string, pi
 		id += "/" + attempt
 	}
 	b := append(wire.AppendString(command.AppendHeader(nil, h), id), pieces...)
-	result, err := s.Propose(ctx, h.Kind, b)
+	result, err := s.Propose(ctx, h.Kind, h.Tenant, b)
 	if err != nil {
 		return core.Receipt{}, err
 	}

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -11,7 +12,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster"
-	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/part"
@@ -44,7 +44,7 @@ func (c *Core) TakesWrites() error {
 	if err := c.Ready(); err != nil {
 		return err
 	}
-	return c.Memory.admit(command.KindRecord)
+	return c.Memory.Admit("", 0)
 }
 
 // Serving is nil when scores can come from this node: it has restored and caught
@@ -65,6 +65,11 @@ func (c *Core) Serving() error {
 
 // Part returns the part of the replicated state that has a type, as its readers see it.
 func Part[P part.Part](c *Core) P { return machine.Part[P](&c.Machine.Directory) }
+
+// Owner returns the tenant that made a sandbox, and any other id as it is.
+func (c *Core) Owner(id string) string {
+	return cmp.Or(c.Machine.Directory.Tenants()[id].SandboxOf, id)
+}
 
 // Leads reports whether this node leads the cluster, as far as it knows.
 func (c *Core) Leads() bool { return c.Node.IsLeader() }

@@ -25,6 +25,7 @@ import (
 // So a node whose live memory comes near its limit refuses the writes that make the
 // replicated state grow, before the system ends the process. Scores, reads and deletions
 // go on. Writes that other nodes take still arrive through the log.
+// Before that, the largest tenants are refused alone: see quota.go.
 
 // The shares of the limit at which growth is refused, and below which it is taken again.
 // The garbage collector needs the rest: near the limit it would take all of the processor.
@@ -42,12 +43,17 @@ type Memory struct {
 	Limit uint64 // bytes; 0: none
 	live  func() uint64
 	Full  atomic.Bool
+	Quota
 
-	collected time.Time // when look last ran a collection; its caller's alone
+	collected time.Time // when collect last ran a collection; its caller's alone
 }
 
 // NewMemory measures the process against a limit in bytes; 0: there is none.
-func NewMemory(limit int64) *Memory { return &Memory{Limit: uint64(limit), live: liveMemory} }
+func NewMemory(limit int64, of *machine.Machine) *Memory {
+	m := &Memory{Limit: uint64(limit), live: liveMemory, Quota: Quota{machine: of, least: limit / leastQuota}}
+	m.Room.Store(noQuota)
+	return m
+}
 
 // DefaultMaxMemory returns what this process may take: GOMEMLIMIT where it is set, else
 // nine tenths of what the container or the machine has, 0 where that is not known.
@@ -118,10 +124,16 @@ func liveMemory() uint64 {
 
 // Watch looks at the live memory, and logs when it begins or ends to be short.
 func (m *Memory) Watch(log zerolog.Logger) {
+	measured, tenants := m.measure()
 	if m.Limit == 0 {
 		return
 	}
+	if tenant := m.refused.Swap(nil); tenant != nil && m.collect() {
+		log.Warn().Str("tenant", *tenant).Int64("bytes", m.machine.Shares.Account(*tenant).Bytes()).Uint64("limit", m.Limit).
+			Msg("a tenant has reached its quota of memory: its writes that need memory are refused; it can delete models and sandboxes, or raise --max-memory")
+	}
 	full := m.look()
+	m.share(int64(memoryFull*float64(m.Limit)), int64(m.live()), m.machine.Shares.Charged(), measured, tenants)
 	if full == m.Full.Swap(full) {
 		return
 	}
@@ -138,18 +150,35 @@ func (m *Memory) look() bool {
 	share := memoryFull
 	if m.Full.Load() {
 		share = memoryAgain
-		if now := time.Now(); now.Sub(m.collected) >= collectInterval {
-			m.collected = now
-			runtime.GC() // or nothing would show that something was deleted
-		}
+		m.collect()
 	}
 	return float64(m.live()) > share*float64(m.Limit)
 }
 
-// admit refuses a command that needs memory while that runs short.
-func (m *Memory) admit(kind command.Kind) error {
-	if !m.Full.Load() || !machine.Grows(kind) {
+// collect runs a collection if one is due, and reports that. Without it nothing would show that
+// something was deleted.
+func (m *Memory) collect() bool {
+	if time.Since(m.collected) < collectInterval {
+		return false
+	}
+	m.collected = time.Now()
+	runtime.GC()
+	return true
+}
+
+// admit refuses a command that needs memory while that runs short, for the node or for its tenant.
+func (m *Memory) admit(kind command.Kind, tenant string) error {
+	if !machine.Grows(kind) {
 		return nil
+	}
+	return m.Admit(tenant, 0)
+}
+
+// Admit refuses a tenant's write that may need so many bytes, while memory runs short for the node
+// or for the tenant. The tenant "" has no quota.
+func (m *Memory) Admit(tenant string, bytes int64) error {
+	if !m.Full.Load() {
+		return m.Fits(tenant, bytes)
 	}
 	return &decision.Error{
 		Kind: decision.KindUnavailable, Reason: "memory_full",

@@ -9,9 +9,10 @@ import (
 	"github.com/praetor-engine/praetor/internal/trace"
 )
 
-// Propose puts an encoded command into the log, unless it needs memory that runs short.
-func (c *Core) Propose(ctx context.Context, kind command.Kind, b []byte) (cluster.Result, error) {
-	if err := c.Memory.admit(kind); err != nil {
+// Propose puts an encoded command of a tenant, or of "", into the log, unless it needs memory
+// that runs short.
+func (c *Core) Propose(ctx context.Context, kind command.Kind, tenant string, b []byte) (cluster.Result, error) {
+	if err := c.Memory.admit(kind, tenant); err != nil {
 		return cluster.Result{}, err
 	}
 	end := trace.Step(ctx, "log")
@@ -27,7 +28,7 @@ func Do[T any](ctx context.Context, c *Core, h *command.Header, payload any) (v 
 	if err != nil {
 		return v, receipt, err
 	}
-	result, err := c.Propose(ctx, h.Kind, b)
+	result, err := c.Propose(ctx, h.Kind, h.Tenant, b)
 	if err != nil {
 		return v, receipt, err
 	}

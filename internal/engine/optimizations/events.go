@@ -74,7 +74,7 @@ func (s *Optimizations) Ingest(ctx context.Context, w core.Write, rewards bool, 
 	if len(places) == 0 {
 		return result, core.Receipt{}, nil
 	}
-	receipt, outcomes, err := s.proposeEvents(ctx, b)
+	receipt, outcomes, err := s.proposeEvents(ctx, w.Principal.TenantID, b)
 	if err != nil {
 		return IngestResult{}, receipt, err
 	}
@@ -92,8 +92,8 @@ func (s *Optimizations) Ingest(ctx context.Context, w core.Write, rewards bool, 
 	return result, receipt, nil
 }
 
-func (s *Optimizations) proposeEvents(ctx context.Context, b []byte) (core.Receipt, []optimization.Outcome, error) {
-	result, err := s.Propose(ctx, command.KindRecordEvents, b)
+func (s *Optimizations) proposeEvents(ctx context.Context, tenant string, b []byte) (core.Receipt, []optimization.Outcome, error) {
+	result, err := s.Propose(ctx, command.KindRecordEvents, tenant, b)
 	if err != nil {
 		return core.Receipt{}, nil, err
 	}

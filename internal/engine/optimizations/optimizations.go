@@ -23,7 +23,7 @@ type Optimizations struct {
 // New returns the optimizations of a node; their models learn also from the warehouses.
 func New(on *core.Core, jobs *jobs.Jobs, from *warehouses.Warehouses) *Optimizations {
 	served := newExposures(func(ctx context.Context, b []byte) (cluster.Result, error) {
-		return on.Propose(ctx, command.KindRecordEvents, b)
+		return on.Propose(ctx, command.KindRecordEvents, "", b) // of several tenants: see Expose
 	})
 	return &Optimizations{Core: on, Served: served, jobs: jobs, warehouses: from}
 }

@@ -152,6 +152,9 @@ func (o *Optimizer) Serve(visitor string, cell uint64, now decision.Time) poster
 
 // Expose records that a visitor was served. It returns when that is durable.
 func (s *Optimizations) Expose(o *Optimizer, served posterior.Served, visitor string, cell uint64) (core.Receipt, error) {
+	if err := s.Memory.Admit(o.TenantID, 0); err != nil {
+		return core.Receipt{}, err
+	}
 	event := o.Exposed(served, visitor, cell)
 	index, err := s.Served.record(&event)
 	return core.Receipt{Index: index}, err

@@ -42,7 +42,8 @@ func (s *Outcomes) record(ctx context.Context, w *core.Write, outcomes []Input, 
 func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, families int, outcomes []Input, checked []Result) (end int, _ []Result, _ core.Receipt, _ error) {
 	shares, tenant := &s.Machine.Shares, w.Principal.TenantID
 	share, updates := shares.Of(tenant), shares.Updates()
-	p := s.cut(tenant, outcomes, checked, share.Portion(families, updates), updates*admission.UpdateWeights)
+	weights := min(updates*admission.UpdateWeights, s.Memory.Left(tenant)/admission.WeightBytes/2) // half: two may be under way
+	p := s.cut(tenant, outcomes, checked, share.Portion(families, updates), max(weights, 0))
 	if p.weights > admission.MaxWeights {
 		return p.end, []Result{{Err: admission.ErrTooWide(p.weights)}}, core.Receipt{}, nil
 	}
@@ -57,6 +58,9 @@ func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, families i
 		if now := s.cut(tenant, outcomes, checked, p.valid, most); now.valid < p.valid || now.weights > most {
 			return 0, nil, core.Receipt{}, nil
 		}
+	}
+	if err := s.Memory.Admit(tenant, p.weights*admission.WeightBytes); err != nil { // each weight may be new
+		return 0, nil, core.Receipt{}, err
 	}
 	results, receipt, err := s.proposeOutcomes(ctx, w, outcomes, checked, p.valid)
 	return p.end, results, receipt, err

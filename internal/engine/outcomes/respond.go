@@ -97,7 +97,7 @@ func (s *Outcomes) proposeOutcomes(ctx context.Context, w *core.Write, outcomes 
 			b = command.AppendRecorded(b, &outcomes[i].Outcome, outcomes[i].Fingerprint)
 		}
 	}
-	result, err := s.Propose(ctx, h.Kind, b)
+	result, err := s.Propose(ctx, h.Kind, h.Tenant, b)
 	if err != nil {
 		return nil, core.Receipt{}, err
 	}

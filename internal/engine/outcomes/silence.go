@@ -101,7 +101,7 @@ func (s *Outcomes) proposeNoResponses(ctx context.Context, silent []pending.Matc
 			s.Log.Warn().Err(err).Str("tenant", id).Int("decisions", len(places)).Msg("the silence of very large decisions is not recorded")
 			continue
 		}
-		var refusal error
+		var refusal, full error
 		for k, i := range places {
 			if errs[i] = err; err == nil {
 				errs[i] = results[k].Err
@@ -110,7 +110,14 @@ func (s *Outcomes) proposeNoResponses(ctx context.Context, silent []pending.Matc
 				errs[i] = nil // the tenant is gone, or the log refused it
 			} else if kind == decision.KindTooLarge {
 				refusal, errs[i] = errs[i], nil
+			} else if core.OverQuota(errs[i]) && !outcomes[k].Provisional {
+				// It would hold up the silence of all tenants. And as the tenant's answers are refused
+				// too, its silence alone would teach the models that nobody answers.
+				full, errs[i] = errs[i], nil
 			}
+		}
+		if full != nil {
+			s.Log.Debug().Err(full).Str("tenant", id).Msg("the silence of decisions is not recorded")
 		}
 		if refusal != nil && !outcomes[0].Provisional {
 			s.Log.Warn().Err(refusal).Str("tenant", id).Msg("the silence of very wide decisions is not recorded")
@@ -132,11 +139,12 @@ func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
 	ctx, cancel := context.WithTimeout(ctx, CountInterval/4)
 	defer cancel()
 	asks, tenants := s.Machine.Directory.SilentFamilies(), s.Machine.Directory.Tenants()
+	overQuota := map[string]bool{} // the other tenants go on
 	counts := func(tenantID, family string) bool {
 		// An outcome takes the place of a silence that is marked here as counted. So none may be on
 		// its way to the log when a tenant that moves cannot write any more.
 		t := tenants[tenantID]
-		return t.At(now) == catalogue.Home && asks.Has(tenantID, family)
+		return t.At(now) == catalogue.Home && asks.Has(tenantID, family) && !overQuota[tenantID]
 	}
 	for asks.Any() && ctx.Err() == nil {
 		silent := s.pending.Provisional(now, counts, maxProvisional)
@@ -151,6 +159,9 @@ func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
 				s.Counted.Add(1)
 			} else if decision.KindOf(err) != decision.KindIndeterminate {
 				s.pending.Uncount(silent[i : i+1])
+			}
+			if core.OverQuota(err) {
+				overQuota[silent[i].TenantID], errs[i] = true, nil
 			}
 		}
 		if err := cmp.Or(errs...); err != nil {

@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"encoding/json"
+	"reflect"
 	"slices"
 
 	"github.com/praetor-engine/praetor/api"
@@ -101,7 +102,12 @@ func (s *Registry) CreateModel(ctx context.Context, w core.Write, f catalogue.Mo
 
 // UpdateModel changes the given fields of a model.
 func (s *Registry) UpdateModel(ctx context.Context, w core.Write, id string, f catalogue.ModelFields) (*catalogue.Model, core.Receipt, error) {
-	f.Key, f.ModelType, f.MetricsHistory = nil, nil, nil // of a create alone
+	f.Key, f.ModelType, f.MetricsHistory = nil, nil, nil                // of a create alone
+	if !reflect.DeepEqual(f, catalogue.ModelFields{Status: f.Status}) { // a model can always be paused
+		if err := s.Memory.Fits(w.Principal.TenantID, 0); err != nil {
+			return nil, core.Receipt{}, err
+		}
+	}
 	switch mr, err := s.modelToChange(ctx, w.Principal.TenantID, id); {
 	case err == nil:
 		old := &mr.Record().Model
@@ -193,6 +199,9 @@ func (s *Registry) ResetInput(ctx context.Context, w core.Write, id, input strin
 func (s *Registry) RestoreVersion(ctx context.Context, w core.Write, id string, version uint64) (*catalogue.Model, core.Receipt, error) {
 	if version == 0 {
 		return nil, core.Receipt{}, decision.Invalid("version", "must be a version of the model, from 1 on")
+	}
+	if err := s.Memory.Fits(w.Principal.TenantID, 0); err != nil {
+		return nil, core.Receipt{}, err
 	}
 	return core.Do[*catalogue.Model](ctx, s.Core, w.Header(command.KindRestoreVersion), command.RestoreVersion{ID: id, Version: version})
 }

@@ -75,6 +75,9 @@ func (s *Training) submit(ctx context.Context, w core.Write, id, trigger string,
 			return nil, err
 		}
 	}
+	if err := s.Memory.Fits(mr.TenantID, 0); err != nil {
+		return nil, err
+	}
 	if err := s.jobs.TrainedElsewhere(ctx, mr.TenantID, id); err != nil {
 		return nil, err
 	}
@@ -123,6 +126,9 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		return fmt.Errorf("engine: encode the metrics: %w", err)
 	}
 	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if err := s.Memory.Fits(mr.TenantID, 0); err != nil {
 		return err
 	}
 	// From here on a cancel comes too late: the job says what the log says.

@@ -1,10 +1,14 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
+	"time"
+	"weak"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -172,4 +176,18 @@ func TestSilenceNextToATenantBeyondItsQuota(t *testing.T) {
 	if n.tenant = "large"; n.count() != 50 {
 		t.Errorf("the large tenant has %d interactions, want its 50 outcomes", n.count())
 	}
+}
+
+// A deletion frees the model at once. While memory runs short no outcome comes that could do it.
+func TestADeletedModelIsFreed(t *testing.T) {
+	n := fresh(t)
+	m := n.model("m", decision.ContextualBandit)
+	n.record(outcome("click", "c", "o"))
+	model := weak.Make(n.Machine.Directory.Models().Get(m.ID))
+	if _, err := n.Registry.DeleteModel(n.ctx, n.w(), m.ID, true); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(n.ctx, 30*time.Second) // periodic tasks may have it for a moment
+	defer cancel()
+	until(t, ctx, func() bool { runtime.GC(); return model.Value() == nil })
 }

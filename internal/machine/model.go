@@ -91,6 +91,7 @@ func (m *Machine) spawn(rec *catalogue.ModelRecord, b actors.Initial) *Model {
 func (m *Machine) retire(ctx *entryContext, t *tenantRuntime, id string) {
 	mr := t.models[id]
 	delete(t.models, id)
+	t.guests, t.audience = nil, nil // they would hold its memory until the next outcome
 	m.Directory.Models().remove(id)
 	m.Directory.changes.Add(1)
 	m.Directory.silent.Count(t.ID, mr.spec, -1)

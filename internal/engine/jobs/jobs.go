@@ -11,4 +11,7 @@ type Jobs struct {
 }
 
 // New returns the jobs of a node.
-func New(on *core.Core, runner *Runner) *Jobs { return &Jobs{Core: on, Runner: runner} }
+func New(on *core.Core, runner *Runner) *Jobs {
+	runner.Owner = on.Owner
+	return &Jobs{Core: on, Runner: runner}
+}

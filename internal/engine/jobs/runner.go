@@ -54,22 +54,28 @@ type Runner struct {
 	byID     map[string]*Job
 	order    []*Job          // oldest first
 	training map[string]*Job // model id → its training under way
-	slots    chan struct{}
+	workers  int
+	running  int    // jobs that have a worker
+	waiting  []*Job // for one, in the order of their turns
 	working  sync.WaitGroup
 	ctx      context.Context
 	stop     context.CancelFunc
 	place    uint64 // of the newest job
 
 	// Patience is how long a cancelled job may go on. Then it counts as ended, although its
-	// trainer does not end: neither its slot nor the node's stop wait for it. Its model cannot be
+	// trainer does not end: neither its worker nor the node's stop wait for it. Its model cannot be
 	// trained here again.
 	Patience time.Duration
+	// Owner returns the tenant whose turns a tenant uses: that of a sandbox, else itself.
+	Owner func(tenant string) string
 }
 
 // Job is one training.
 type Job struct {
 	ID      string
 	tenant  string
+	owner   string        // see Runner.Owner
+	turn    chan struct{} // closed when it has a worker
 	model   string
 	trigger string
 	once    onceKey // of the request that started it
@@ -98,8 +104,8 @@ type onceKey struct {
 func NewRunner(workers int) *Runner {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Runner{
-		byID: map[string]*Job{}, training: map[string]*Job{}, slots: make(chan struct{}, workers), ctx: ctx, stop: cancel,
-		Patience: 10 * time.Second,
+		byID: map[string]*Job{}, training: map[string]*Job{}, workers: workers, ctx: ctx, stop: cancel,
+		Patience: 10 * time.Second, Owner: func(tenant string) string { return tenant },
 	}
 }
 
@@ -123,17 +129,18 @@ func (s *Runner) StartFor(w *core.Write, tenant, model, trigger string, work fun
 	if running := s.training[model]; running != nil {
 		return nil, decision.Errorf(decision.KindConflict, "the model is being trained already, by job %s", running.ID)
 	}
-	if own, free := s.underWayOf(tenant), maxJobsQueued+cap(s.slots)-len(s.training); own >= free {
+	if own, free := s.underWayOf(tenant), maxJobsQueued+s.workers-len(s.training); own >= free {
 		return nil, decision.Errorf(decision.KindUnavailable, "%d trainings of the tenant wait already, and %d of others", own, len(s.training)-own)
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
 	j := &Job{
 		ID: core.NewID("job"), tenant: tenant, model: model, trigger: trigger, once: once, cancel: cancel,
-		Done: make(chan struct{}), status: JobQueued, created: decision.TimeOf(time.Now()),
+		owner: s.Owner(tenant), turn: make(chan struct{}), Done: make(chan struct{}), status: JobQueued, created: decision.TimeOf(time.Now()),
 	}
 	j.place = s.nextPlace(j)
 	s.byID[j.ID], s.training[model] = j, j
-	s.order = append(s.order, j)
+	s.order, s.waiting = append(s.order, j), append(s.waiting, j)
+	s.next()
 	s.forget()
 	s.working.Go(func() { s.run(ctx, j, work) })
 	return j, nil
@@ -173,15 +180,44 @@ func (s *Runner) repeated(tenant string, once onceKey) (*Job, error) {
 func (s *Runner) run(ctx context.Context, j *Job, work func(context.Context, *Job) error) {
 	defer j.cancel()
 	select {
-	case s.slots <- struct{}{}:
+	case <-j.turn:
 		j.set(JobRunning)
 		j.Err = s.attempt(ctx, j, work)
-		<-s.slots
 	case <-ctx.Done():
 		s.release(j)
 		j.Err = ctx.Err()
 	}
+	s.leave(j)
 	j.finish()
+}
+
+// leave ends a job's wait or its turn. After a turn the other jobs of its tenant go to the end of
+// the queue, so a tenant waits for one training of each other tenant and not for all of them.
+func (s *Runner) leave(j *Job) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := slices.Index(s.waiting, j); i >= 0 {
+		s.waiting = slices.Delete(s.waiting, i, i+1)
+		return
+	}
+	var others, own []*Job
+	for _, w := range s.waiting {
+		if w.owner == j.owner {
+			own = append(own, w)
+		} else {
+			others = append(others, w)
+		}
+	}
+	s.running, s.waiting = s.running-1, append(others, own...)
+	s.next()
+}
+
+// next gives free workers to the jobs that wait. The caller holds the lock.
+func (s *Runner) next() {
+	for ; s.running < s.workers && len(s.waiting) > 0 && s.ctx.Err() == nil; s.running++ {
+		close(s.waiting[0].turn)
+		s.waiting = slices.Delete(s.waiting, 0, 1)
+	}
 }
 
 // attempt does the work, and gives it up when it does not end after it was cancelled.

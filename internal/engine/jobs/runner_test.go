@@ -3,6 +3,7 @@ package jobs
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -70,5 +71,42 @@ func TestATenantDoesNotFillTheQueue(t *testing.T) {
 		if n := fill(tenant); n < 10 {
 			t.Errorf("the %s tenant has %d trainings under way, want at least 10", tenant, n)
 		}
+	}
+}
+
+// A tenant with its sandboxes has one turn, and then each other tenant that waits.
+func TestTenantsTakeTurns(t *testing.T) {
+	r := NewRunner(1)
+	defer r.Close()
+	r.Owner = func(tenant string) string { return strings.TrimSuffix(tenant, "-sandbox") }
+	running, end := make(chan string), make(chan struct{})
+	start := func(tenant, model string) *Job {
+		j, err := r.Start(tenant, model, TriggerRequest, func(context.Context, *Job) error {
+			running <- model
+			<-end
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return j
+	}
+	start("a", "a1")
+	order := []string{<-running}
+	start("a", "a2")
+	start("a-sandbox", "a3")
+	cancelled := start("c", "cancelled")
+	start("b", "b1")
+	start("b", "b2")
+	start("c", "c1")
+	cancelled.cancel()
+	<-cancelled.Done
+	for range 5 {
+		end <- struct{}{}
+		order = append(order, <-running)
+	}
+	close(end)
+	if got, want := strings.Join(order, " "), "a1 b1 c1 a2 b2 a3"; got != want {
+		t.Errorf("the order is %s, want %s", got, want)
 	}
 }

@@ -60,6 +60,8 @@ type Request struct {
 	// IgnoreBody leaves the answer's body alone: however long it is, at most the bound
 	// of it is read, and none stored.
 	IgnoreBody bool
+
+	turn func(context.Context) error // waits before more than smallAnswer is read; may be nil
 }
 
 // Response is what the endpoint answered, redirects and errors included.
@@ -124,7 +126,7 @@ func (c *Client) Do(ctx context.Context, r *Request) (*Response, error) {
 	if res.ContentLength > c.maxBody {
 		return nil, c.tooLarge()
 	}
-	body, err := io.ReadAll(io.LimitReader(res.Body, c.maxBody+1))
+	body, err := c.read(call, res.Body, r.turn)
 	if err != nil {
 		return nil, classify(ctx, call, err)
 	}
@@ -132,6 +134,21 @@ func (c *Client) Do(ctx context.Context, r *Request) (*Response, error) {
 		return nil, c.tooLarge()
 	}
 	return &Response{Status: res.StatusCode, Header: res.Header, Body: body}, nil
+}
+
+// read reads a body, up to one byte beyond its bound.
+func (c *Client) read(call context.Context, from io.Reader, turn func(context.Context) error) ([]byte, error) {
+	from = io.LimitReader(from, c.maxBody+1)
+	body, err := io.ReadAll(io.LimitReader(from, smallAnswer))
+	if err != nil || len(body) < smallAnswer {
+		return body, err
+	}
+	if turn != nil {
+		if err := turn(call); err != nil {
+			return nil, err
+		}
+	}
+	return io.ReadAll(io.MultiReader(bytes.NewReader(body), from))
 }
 
 func (c *Client) tooLarge() error {

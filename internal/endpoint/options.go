@@ -74,7 +74,8 @@ func (o *Options) transport(g *guard) *http.Transport {
 		TLSClientConfig:        &tls.Config{RootCAs: o.RootCAs, MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:    handshakeTimeout,
 		ForceAttemptHTTP2:      true,
-		DisableCompression:     true, // a bound on the body is one on what is decompressed too
+		HTTP2:                  &http.HTTP2Config{MaxReceiveBufferPerStream: 2 * smallAnswer}, // or it reads ahead of the turns
+		DisableCompression:     true,                                                          // a bound on the body is one on what is decompressed too
 		MaxResponseHeaderBytes: maxHeaderBytes,
 		MaxConnsPerHost:        maxConnsPerHost,
 		MaxIdleConnsPerHost:    maxIdlePerHost,

@@ -16,11 +16,18 @@ import (
 type Scorer struct {
 	client   *Client
 	breakers breakers
+	turns    turns
+	// Owner returns the tenant whose turns a tenant uses: that of a sandbox, else itself.
+	Owner func(tenant string) string
 }
 
 // NewScorer returns a scorer that calls through the client.
 func NewScorer(c *Client) *Scorer {
-	return &Scorer{client: c, breakers: breakers{now: time.Now, byKey: make(map[string]*sharedBreaker)}}
+	return &Scorer{
+		client: c, breakers: breakers{now: time.Now, byKey: make(map[string]*sharedBreaker)},
+		turns: turns{all: make(chan struct{}, largeAnswers), byTenant: map[string]*tenantTurns{}},
+		Owner: func(tenant string) string { return tenant },
+	}
 }
 
 // Check checks a configuration as a client sends it, with the rules of this
@@ -111,7 +118,13 @@ func (s *Scorer) ask(ctx context.Context, c *external.Config, q *Query) Answer {
 	if c.Token != "" {
 		header["Authorization"] = []string{"Bearer " + string(c.Token)}
 	}
-	res, err := s.client.Do(ctx, &Request{Method: http.MethodPost, URL: c.URL, Header: header, Body: body, Timeout: c.Timeout})
+	leave := func() {}
+	defer func() { leave() }() // when the answer is decoded
+	turn := func(call context.Context) (err error) {
+		leave, err = s.turns.take(call, s.Owner(q.TenantID))
+		return err
+	}
+	res, err := s.client.Do(ctx, &Request{Method: http.MethodPost, URL: c.URL, Header: header, Body: body, Timeout: c.Timeout, turn: turn})
 	if err != nil {
 		return degraded(c, q, err)
 	}

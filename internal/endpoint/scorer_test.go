@@ -283,3 +283,44 @@ func FuzzDecodeScores(f *testing.F) {
 		}
 	})
 }
+
+// While a tenant has all its turns for large answers, a further one of it or its sandbox is not
+// read. Its small answers are, and the large ones of others.
+func TestLargeAnswersTakeTurns(t *testing.T) {
+	s := serve(t, "127.0.0.1:0", func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/large" {
+			io.WriteString(w, strings.Repeat(" ", 3*smallAnswer))
+		}
+		io.WriteString(w, `{"scores":[{"offerId":"a","score":0.75}]}`)
+	})
+	scorer := newScorer(t)
+	scorer.Owner = func(tenant string) string { return strings.TrimSuffix(tenant, "-sandbox") }
+	answered := func(tenant, path string, timeout time.Duration) bool {
+		c, q := config(t, s.URL+path, ""), query("a")
+		c.Timeout, q.TenantID = timeout, tenant
+		return !scorer.Score(t.Context(), c, q).Degraded
+	}
+	var leaves []func()
+	for range largeOfTenant {
+		leave, err := scorer.turns.take(t.Context(), "t1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		leaves = append(leaves, leave)
+	}
+	if !answered("t1", "/small", time.Minute) || !answered("t2", "/large", time.Minute) {
+		t.Error("a small answer, or another tenant's, was not read")
+	}
+	if answered("t1-sandbox", "/large", 300*time.Millisecond) {
+		t.Error("a large answer was read without a turn")
+	}
+	for _, leave := range leaves {
+		leave()
+	}
+	if !answered("t1", "/large", time.Minute) {
+		t.Error("a large answer was not read when there were turns again")
+	}
+	if len(scorer.turns.all) != 0 || len(scorer.turns.byTenant) != 0 {
+		t.Errorf("%d turns and %d tenants are left", len(scorer.turns.all), len(scorer.turns.byTenant))
+	}
+}

@@ -114,6 +114,7 @@ func Open(config Config, log zerolog.Logger) (*Engine, error) {
 // assemble gives each use case what it needs of the others.
 func assemble(config *Config, l *localState, on *core.Core, worker *mlclient.Client, outbound *endpoint.Client, dialer *endpoint.Dialer, lake objectstore.Store) *Engine {
 	scorer := endpoint.NewScorer(outbound)
+	scorer.Owner = on.Owner
 	e := &Engine{Core: on, config: *config, local: l, outbound: outbound, endpoints: scoring.NewEndpoints(scorer, on.Log)}
 	e.scoring = scoring.New(scoring.Config{
 		Directory: &l.machine.Directory, History: l.history, Endpoints: e.endpoints, Decisions: l.decisions, Pending: l.pending, ShadowShare: config.ShadowShare,

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"math"
 	"time"
 
+	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/cluster/logstore"
 )
 
@@ -67,4 +69,41 @@ func (n *Node) unmuteFull() {
 	if n.full.muted.CompareAndSwap(true, false) {
 		n.unmute()
 	}
+}
+
+func (n *Node) errFull() error {
+	return logentry.Unavailable(ReasonDiskFull, nil, "the disk of node %s is full; nothing was written: make room, or ask another node", n.cfg.NodeID)
+}
+
+// leftBehind says that a majority has applied entries that this node lacks because of its full disk.
+func (n *Node) leftBehind() bool { return n.AppliedIndex() < n.full.ahead.Load() }
+
+// watchMajority asks how far the others are, from when the disk is full until this node has
+// caught up. Raft cannot say it: its heartbeats have no commit index.
+func (n *Node) watchMajority() {
+	ctx, cancel := n.untilStop()
+	defer cancel()
+	for n.waitForRoom() {
+		if n.full.is.Load() || n.leftBehind() {
+			n.full.ahead.Store(majorityIndex(n.Peers(ctx)))
+		}
+	}
+}
+
+// majorityIndex returns what all voters that take writes have applied, 0 unless they are a
+// majority. So full disks never take more than a minority of the voters out of service.
+func majorityIndex(peers []PeerStatus) uint64 {
+	index, voters, ready := uint64(math.MaxUint64), 0, 0
+	for _, p := range peers {
+		if !p.Voter {
+			continue
+		}
+		if voters++; p.Ready {
+			index, ready = min(index, p.AppliedIndex), ready+1
+		}
+	}
+	if 2*ready <= voters {
+		return 0
+	}
+	return index
 }

@@ -153,3 +153,36 @@ func TestFullDiskAmongThree(t *testing.T) {
 		c.logs[sick].reset()
 	}
 }
+
+// A node with a full disk applies nothing more. It takes no traffic while a majority goes on
+// without it, and does again when the others are no better off.
+func TestFullDiskLeavesANodeBehind(t *testing.T) {
+	t.Parallel()
+	var disks [3]fillable
+	c := newTrio(t, func(i int, cfg *Config) { cfg.faults = disks[i].store })
+	c.start(t, 0, 1, 2)
+	lead := c.leader(t)
+	first, second := (lead+1)%3, (lead+2)%3
+	n := c.nodes[first]
+	ready(t, n)
+	disks[first].full.Store(true)
+	propose(t, c.nodes[lead], "missed")
+	eventually(t, "a node that is not serving", func() bool { return refusedAsFull(n.Serving()) })
+	if !n.Outdated() {
+		t.Error("got answers that are not marked as stale")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	if _, err := n.Backup(ctx); !refusedAsFull(err) {
+		t.Errorf("got %v from Backup, want unavailable, disk_full", err)
+	}
+
+	disks[second].full.Store(true)
+	disks[second].hold(t, c.nodes[second], "held")
+	eventually(t, "a node that serves, as no majority goes on", func() bool { return n.Serving() == nil })
+
+	disks[first].full.Store(false)
+	disks[second].full.Store(false)
+	ready(t, n)
+	eventually(t, "answers that are not stale", func() bool { return !n.Outdated() })
+}

@@ -45,7 +45,8 @@ type Node struct {
 	hung          atomic.Bool   // the node failed because of one
 	full          struct {      // the disk with the log
 		is    atomic.Bool
-		muted atomic.Bool // and this node was muted, as a leader
+		muted atomic.Bool   // and this node was muted, as a leader
+		ahead atomic.Uint64 // the index that a majority has applied without this node; 0: none goes on
 	}
 
 	leadsSince atomic.Int64           // when this node became the leader last, Unix milliseconds
@@ -125,7 +126,7 @@ func (n *Node) free() error {
 //   - KindTooLarge: it is larger than MaxCommandBytes.
 func (n *Node) Propose(ctx context.Context, command []byte) (Result, error) {
 	if n.full.is.Load() {
-		return Result{}, logentry.Unavailable(ReasonDiskFull, nil, "the disk of node %s is full; nothing was written: make room, or ask another node", n.cfg.NodeID)
+		return Result{}, n.errFull()
 	}
 	if err := n.checkLevel(ctx, command); err != nil {
 		return Result{}, err
@@ -154,6 +155,9 @@ func (n *Node) Snapshot(ctx context.Context) error {
 	}
 	if n.fsm.entries.Load() == 0 {
 		return nil
+	}
+	if n.full.is.Load() { // Raft waits for room, and would not answer before
+		return n.errFull()
 	}
 	if err := n.boundTrailing(); err != nil {
 		return fmt.Errorf("take a snapshot: %w", err)

@@ -56,6 +56,7 @@ func (n *Node) startPort() {
 	n.onClose(func() error { n.links.Close(); return nil })
 	n.work.Go(n.refuseCopy)
 	n.work.Go(n.maintainMembership)
+	n.work.Go(n.watchMajority)
 	n.work.Go(func() {
 		select {
 		case <-n.failed: // whatever Raft still does, other nodes must not see it

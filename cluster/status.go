@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/cluster/logstore"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
@@ -121,6 +122,12 @@ func (n *Node) Stale() bool {
 	return id == ""
 }
 
+// Outdated says that others may have writes that this node does not get: it is Stale, or its
+// disk is full and there are others, or it has not caught up since.
+func (n *Node) Outdated() bool {
+	return n.Stale() || n.leftBehind() || n.full.is.Load() && len(n.raft.GetConfiguration().Configuration().Servers) > 1
+}
+
 // Ready returns nil when the node can take writes: it knows a leader, its log
 // store answers, and it is Serving. The error says what is missing.
 func (n *Node) Ready() error {
@@ -139,10 +146,14 @@ func (n *Node) Ready() error {
 
 // Serving returns nil when reads can come from this node: it has not failed, and
 // since its start it has caught up with what was committed when it first heard of
-// a leader. It stays so when the leader is lost. The error says what is missing.
+// a leader. It stays so when the leader is lost, but not when a majority goes on while its disk
+// is full. The error says what is missing.
 func (n *Node) Serving() error {
 	if err := n.Err(); err != nil {
 		return &decision.Error{Kind: decision.KindUnavailable, Op: "cluster.Serving", Msg: "the node has stopped: " + err.Error(), Err: err}
+	}
+	if n.leftBehind() {
+		return logentry.Unavailable(ReasonDiskFull, nil, "the others went on while its disk was full: it has applied index %d of %d, and catches up when there is room", n.AppliedIndex(), n.full.ahead.Load())
 	}
 	if n.caughtUp.Load() {
 		return nil

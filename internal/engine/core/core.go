@@ -74,8 +74,8 @@ func (c *Core) Owner(id string) string {
 // Leads reports whether this node leads the cluster, as far as it knows.
 func (c *Core) Leads() bool { return c.Node.IsLeader() }
 
-// Stale reports that no leader is known: scores come from the last state.
-func (c *Core) Stale() bool { return c.Node.Stale() }
+// Stale reports that scores come from the last state: no leader is known, or a full disk stops the log.
+func (c *Core) Stale() bool { return c.Node.Outdated() }
 
 // AppliedIndex returns the log index up to which everything is visible to reads.
 func (c *Core) AppliedIndex() uint64 { return c.Node.AppliedIndex() }

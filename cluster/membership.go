@@ -29,7 +29,7 @@ func (n *Node) Join(ctx context.Context, p Peer, voter bool) error {
 
 // Remove removes a node from the cluster. Its data can never come back; its id can, with an
 // empty data directory. It may be called on any node, and repeated. A leader steps down before
-// it is removed. The removed node stops and says why.
+// it is removed. The removed node stops and says why. A voter that the quorum needs is not removed.
 func (n *Node) Remove(ctx context.Context, id string) error {
 	// An attempt whose answer was lost is repeated, and the id may be back by then. So the
 	// request names the data that the id has now.
@@ -261,13 +261,40 @@ func (n *Node) leadRemove(ctx context.Context, what string) error {
 		return decision.Errorf(decision.KindNotFound, "no member has the node id %q", id)
 	case s.Suffrage == raft.Voter && n.voters() == 1:
 		return decision.Errorf(decision.KindConflict, "node %s is the only voter; the cluster would end", id)
-	case id == n.cfg.NodeID:
+	case s.Suffrage == raft.Voter:
+		if err := checkQuorumWithout(id, n.Peers(ctx)); err != nil {
+			return err
+		}
+	}
+	if id == n.cfg.NodeID {
 		if err := n.leadTransfer(ctx, ""); err != nil {
 			return err
 		}
 		return logentry.Retry(nil, "node %s was the leader and is about to be removed by the next one", id)
 	}
 	return n.change(ctx, "remove "+id, func() raft.Future { return n.raft.RemoveServer(raft.ServerID(id), 0, n.cfg.WriteTimeout) })
+}
+
+// checkQuorumWithout refuses to remove a voter that answers, unless most of the other voters are
+// ready. Raft uses a membership before it is committed: the writes would stop, and the removal
+// would take effect whenever a quorum is back. A voter that does not answer helps no quorum.
+func checkQuorumWithout(id string, peers []PeerStatus) error {
+	var others int
+	var missing []string
+	for _, p := range peers {
+		switch {
+		case p.ID == id && p.Err != nil:
+			return nil
+		case p.ID != id && p.Voter:
+			if others++; !p.Ready {
+				missing = append(missing, p.ID)
+			}
+		}
+	}
+	if 2*len(missing) < others {
+		return nil
+	}
+	return logentry.Unavailable("", nil, "node %s runs and was not removed, since writes would stop without it; not ready: %s. Bring these back, or remove them first", id, strings.Join(missing, ", "))
 }
 
 // leadTransfer is TransferLeadership on the leader.

@@ -438,3 +438,25 @@ func TestAbsenceCostsNoWait(t *testing.T) {
 		t.Errorf("got entries %v after the network was mended, want them at once", took)
 	}
 }
+
+// With one of three down, the removal of another would stop the writes, and take effect later.
+func TestRemovalKeepsTheQuorum(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, nil)
+	c.start(t, 0, 1, 2)
+	c.leader(t)
+	c.introduced(t)
+	c.stop(t, 2)
+	lead := c.nodes[c.leader(t)]
+	for _, id := range []string{"n1", "n2"} {
+		eventually(t, "a refusal that names n3", func() bool {
+			err := lead.Remove(t.Context(), id)
+			if got := lead.voters(); got != 3 {
+				t.Fatalf("got %d voters and %v, want %s to stay", got, err, id)
+			}
+			return err != nil && strings.Contains(err.Error(), "not ready: n3")
+		})
+	}
+	propose(t, lead, "goes on")
+	removeNode(t, lead, "n3")
+}

@@ -68,3 +68,32 @@ func TestUnfinishedRestore(t *testing.T) {
 		t.Error("restore.tmp is still there")
 	}
 }
+
+// Nodes that were restored without peers and started with them would be a cluster each.
+func TestNodeAloneRefusesPeers(t *testing.T) {
+	t.Parallel()
+	founded := testConfig(t)
+	n := open(t, founded, &counter{})
+	ready(t, n)
+	propose(t, n, "a")
+	stream, err := n.Backup(t.Context())
+	must(t, err)
+	restored := testConfig(t)
+	_, err = RestoreBackup(Founders{DataDir: restored.DataDir, NodeID: restored.NodeID}, stream)
+	must(t, err)
+	must(t, stream.Close())
+	shut(t, n)
+	for _, alone := range []Config{restored, founded} {
+		cfg := alone
+		cfg.Listen = freeAddress(t)
+		cfg.Peers = []Peer{{ID: cfg.NodeID, Address: cfg.Listen}, {ID: "n2", Address: freeAddress(t)}, {ID: "n3", Address: freeAddress(t)}}
+		n, err := Open(cfg, &counter{}, testLog(t))
+		if err == nil {
+			shut(t, n)
+		}
+		if err == nil || !strings.Contains(err.Error(), "a cluster of one") {
+			t.Errorf("got %v, want the peers refused", err)
+		}
+		ready(t, open(t, alone, &counter{}))
+	}
+}

@@ -158,6 +158,12 @@ func (c *Config) checkPeers(from *datadir.Start, log zerolog.Logger) error {
 	for _, s := range from.Membership.Servers {
 		members[s.ID] = s.Address
 	}
+	// A node without a port has its id for an address. After a restore or a first start without
+	// the peers, each of them would lead a cluster of its own behind one balancer.
+	if len(members) == 1 && string(members[raft.ServerID(c.NodeID)]) == c.NodeID && len(c.Peers) > 1 {
+		return decision.Errorf(decision.KindConflict, "%s has a cluster of one node, and --peers names %d. If it is from a backup, empty it and restore with the same --peers on every node. "+
+			"To add nodes to this one, start it with --raft-listen and without --peers, and the others with empty directories and --join", c.DataDir, len(c.Peers))
+	}
 	if len(members) > 1 && c.Listen == "" && c.Transport == nil {
 		c.Listen = string(members[raft.ServerID(c.NodeID)])
 		if c.Listen == "" || c.PlainAddress() != "" { // only the operator can permit that

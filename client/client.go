@@ -185,6 +185,7 @@ type call struct {
 	idempotencyKey string
 	minIndex       uint64
 	appliedIndex   *uint64
+	stale          *bool
 }
 
 // Option is something a single call adds.
@@ -217,6 +218,10 @@ func MinIndex(index uint64) Option { return func(c *call) { c.minIndex = index }
 // AppliedIndex stores in dst the log index the answer names: for a write the
 // index at which it was applied.
 func AppliedIndex(dst *uint64) Option { return func(c *call) { c.appliedIndex = dst } }
+
+// Stale stores in dst whether the node answered from its last state (X-Stale), and so may lack
+// writes that others have acknowledged.
+func Stale(dst *bool) Option { return func(c *call) { c.stale = dst } }
 
 // do makes the call and decodes the answer into out, when that is not nil; a
 // *[]byte takes it as it is.
@@ -283,13 +288,17 @@ func (c *conn) seen(r *call) uint64 {
 	return c.changed.Load()
 }
 
-// wrote notes where a write is in the log.
-func (c *conn) wrote(r *call, resp *http.Response) {
+// answered notes what the headers of a success say: where a write is in the log.
+func (c *conn) answered(r *call, resp *http.Response) {
 	index, _ := strconv.ParseUint(resp.Header.Get("X-Applied-Index"), 10, 64) // absent is 0
 	if r.appliedIndex != nil {
 		*r.appliedIndex = index
 	}
-	if resp.Header.Get("X-Stale") != "" { // a read: the index is that node's, and others may not have it
+	stale := resp.Header.Get("X-Stale") == "true"
+	if r.stale != nil {
+		*r.stale = stale
+	}
+	if stale { // a read: the index is that node's, and others may not have it
 		return
 	}
 	raise(&c.written, index)
@@ -356,7 +365,7 @@ func (c *conn) download(ctx context.Context, r call, opts []Option, w io.Writer)
 		}
 		return readError(&r, resp, answer)
 	}
-	c.wrote(&r, resp)
+	c.answered(&r, resp)
 	if _, err := io.Copy(w, resp.Body); err != nil {
 		return fmt.Errorf("client: %s %s: %w", r.method, r.path, err)
 	}
@@ -386,7 +395,7 @@ func (c *conn) once(ctx context.Context, at uint32, r *call, body []byte) (answe
 	if resp.StatusCode < 200 || resp.StatusCode > 299 {
 		return nil, readError(r, resp, answer), nil
 	}
-	c.wrote(r, resp)
+	c.answered(r, resp)
 	return answer, nil, nil
 }
 

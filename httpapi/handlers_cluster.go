@@ -134,6 +134,6 @@ func (s *Server) backup(rq *request) error {
 	}
 	s.note(rq, engine.Operation{Action: engine.OperationBackup, Index: b.Index})
 	rq.contentType, rq.appliedIndex, rq.replySize = mediaBytes, b.Index, int(b.Size)
-	rq.replyStream = &longAnswer{rq, b}
+	rq.replyStream, rq.stale = &longAnswer{rq, b}, b.Stale
 	return nil
 }

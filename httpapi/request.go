@@ -59,6 +59,7 @@ type request struct {
 	reserved     *reservation // nil: the answer is small
 	contentType  string
 	appliedIndex uint64
+	stale        bool // the answer is, also if the node is not any more
 	replyStream  replyStream
 	replySize    int    // bytes of the stream; 0: not known
 	retryAfter   int    // seconds; 0 is none
@@ -121,6 +122,7 @@ func (rq *request) release() {
 	rq.span = nil
 	rq.ctx, rq.conn, rq.stream, rq.replyStream = nil, nil, bodyReader{}, nil
 	rq.idempotencyKey, rq.appliedIndex, rq.retryAfter, rq.extra, rq.replySize = "", 0, 0, "", 0
+	rq.stale = false
 	rq.ifNoneMatch, rq.etag, rq.policy = "", "", ""
 	rq.rateLimit, rq.ratePolicy, rq.lastEventID, rq.keyless, rq.originOK = "", "", "", false, false
 	rq.body = nil

@@ -354,7 +354,9 @@ func (rq *request) send(ctx *fasthttp.RequestCtx) (streams bool) {
 		h.Set("ETag", rq.etag)
 	}
 	index := rq.appliedIndex
-	if !rq.route.write && !rq.route.idle && rq.server.gate.Stale() {
+	if rq.stale {
+		h.SetCanonical(headerStale, valueTrue)
+	} else if !rq.route.write && !rq.route.idle && rq.server.gate.Stale() {
 		h.SetCanonical(headerStale, valueTrue)
 		index = rq.server.gate.AppliedIndex() + rq.server.gate.Lead()
 	}

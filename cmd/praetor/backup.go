@@ -42,7 +42,9 @@ func (c *saveCommand) Run(ctx context.Context, env *environment) error {
 	if err != nil {
 		return err
 	}
-	m, index, err := receiveBackup(ctx, engine, part)
+	var index uint64
+	var stale bool
+	m, err := receiveBackup(ctx, engine, part, client.AppliedIndex(&index), client.Stale(&stale))
 	if err != nil {
 		return errors.Join(err, os.Remove(part.Name()))
 	}
@@ -62,25 +64,27 @@ func (c *saveCommand) Run(ctx context.Context, env *environment) error {
 	if err := durable.SyncDir(filepath.Dir(c.File)); err != nil {
 		return fmt.Errorf("the backup is whole, in %s, but a power cut may lose it: %w", c.File, err)
 	}
+	if stale {
+		return fmt.Errorf("the backup is whole, in %s, but it may lack acknowledged writes: it ends at log index %d, and its node knows no leader. If another node does, save a backup there", c.File, index)
+	}
 	fmt.Fprintf(env.out, "%s: everything up to log index %d, %d bytes, every file as written\n", c.File, index, m.Size())
 	return nil
 }
 
 // receiveBackup writes a backup to f, which it closes, and reads it again to check
 // it.
-func receiveBackup(ctx context.Context, engine *client.Client, f *os.File) (m *snapshot.Manifest, index uint64, err error) {
+func receiveBackup(ctx context.Context, engine *client.Client, f *os.File, opts ...client.Option) (m *snapshot.Manifest, err error) {
 	defer func() { err = errors.Join(err, f.Close()) }()
-	if err := engine.Cluster.Backup(ctx, f, client.AppliedIndex(&index)); err != nil {
-		return nil, 0, err
+	if err := engine.Cluster.Backup(ctx, f, opts...); err != nil {
+		return nil, err
 	}
 	if err := f.Sync(); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	m, err = snapshot.VerifyStream(bufio.NewReaderSize(f, 1<<20), nil)
-	return m, index, err
+	return snapshot.VerifyStream(bufio.NewReaderSize(f, 1<<20), nil)
 }
 
 // openBackup opens a file, or an object of a bucket.
@@ -145,7 +149,11 @@ func (c *restoreCommand) Run(ctx context.Context, env *environment) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(env.out, "%s: restored up to log index %d; start it with praetor serve --data %[1]s --node-id %[3]s and the same --peers\n", c.Data, m.Index, c.NodeID)
+	how := "and the same --peers"
+	if len(peers) == 0 {
+		how = "as a cluster of one node; for several nodes, restore with --peers on each"
+	}
+	fmt.Fprintf(env.out, "%s: restored up to log index %d; start it with praetor serve --data %[1]s --node-id %[3]s %s\n", c.Data, m.Index, c.NodeID, how)
 	return nil
 }
 

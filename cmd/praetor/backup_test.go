@@ -139,3 +139,23 @@ func TestBackupsInABucket(t *testing.T) {
 		}
 	}
 }
+
+// The backup of a node without a leader may lack much. It stays, and a script notices.
+func TestSaveOfANodeWithoutALeader(t *testing.T) {
+	backup := backupBytes(t)
+	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("X-Stale", "true")
+		_, _ = w.Write(backup)
+	}))
+	defer engine.Close()
+	t.Setenv(operatorKeyVariable, "operator")
+	file := filepath.Join(t.TempDir(), "b.backup")
+	var out bytes.Buffer
+	code := run(t.Context(), []string{"snapshot", "save", "--url", engine.URL, file}, &environment{out: &out, err: &out})
+	if code == 0 || !strings.Contains(out.String(), "may lack") {
+		t.Errorf("got exit code %d, %s, want an error that says what the backup may lack", code, &out)
+	}
+	if got, err := os.ReadFile(file); err != nil || !bytes.Equal(got, backup) {
+		t.Errorf("got %d bytes, %v, want the backup", len(got), err)
+	}
+}

@@ -74,14 +74,20 @@ type Backup struct {
 	io.ReadCloser
 	Index uint64 // of the last log entry in it
 	Size  int64  // bytes of the stream
+	Stale bool   // it may lack writes that were acknowledged before: the node knew no leader
 }
 
-// Backup takes a snapshot of this node and returns it; the caller closes it.
+// Backup takes a snapshot with everything that was acknowledged, and returns it; the caller
+// closes it. Without a leader it has what this node has, which may be the last copy.
 // cluster.RestoreBackup makes a data directory of it.
 func (e *Engine) Backup(ctx context.Context) (Backup, error) {
+	behind := e.Node.Barrier(ctx)
+	if behind != nil && !e.Stale() {
+		return Backup{}, behind
+	}
 	s, err := e.Node.Backup(ctx)
 	if err != nil {
 		return Backup{}, err
 	}
-	return Backup{ReadCloser: s, Index: s.Source().Manifest().Index, Size: s.Size()}, nil
+	return Backup{ReadCloser: s, Index: s.Source().Manifest().Index, Size: s.Size(), Stale: behind != nil}, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster/datadir"
+	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
@@ -134,13 +135,14 @@ func TestTwoLostDisks(t *testing.T) {
 			c.noneIsReady(t, lost, "with other data")
 
 			c.stop(t, left)
-			r, err := datadir.Recover(c.cfgs[left].DataDir, true, zerolog.Nop())
+			barrier := logentry.Encode(nil, logentry.Header{})
+			r, err := datadir.Recover(c.cfgs[left].DataDir, true, barrier, zerolog.Nop())
 			if err != nil || r.NodeID != c.cfgs[left].NodeID || r.Index < last.Index || len(r.Removed) != 2 {
 				t.Errorf("got %+v, %v, want n%d with entry %d and the others removed", r, err, left+1, last.Index)
 			}
-			_, err = datadir.Recover(c.cfgs[left].DataDir, false, zerolog.Nop())
+			_, err = datadir.Recover(c.cfgs[left].DataDir, false, barrier, zerolog.Nop())
 			must(t, err)
-			if _, err = datadir.Recover(c.cfgs[left].DataDir, false, zerolog.Nop()); decision.KindOf(err) != decision.KindConflict {
+			if _, err = datadir.Recover(c.cfgs[left].DataDir, false, barrier, zerolog.Nop()); decision.KindOf(err) != decision.KindConflict {
 				t.Errorf("got %v, want a node alone refused", err)
 			}
 			c.start(t, left)

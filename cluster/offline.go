@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster/datadir"
+	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/snapshot"
 )
@@ -21,8 +22,9 @@ type Recovered = datadir.Recovered
 
 // Recover makes a stopped node the only member of a new cluster that has all its data,
 // when the disks of a majority are lost. See datadir.Recover. A dry run changes nothing.
-func Recover(dataDir string, dry bool, log zerolog.Logger) (Recovered, error) {
-	return datadir.Recover(dataDir, dry, log)
+// The new cluster applies the command first, of that level, before anything that is proposed.
+func Recover(dataDir string, dry bool, first []byte, level uint8, log zerolog.Logger) (Recovered, error) {
+	return datadir.Recover(dataDir, dry, logentry.Encode(nil, logentry.Header{Level: level}, first), log)
 }
 
 // Backup takes a snapshot of what this node has applied and returns it as a

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/rs/zerolog"
 
+	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/cluster/logstore"
 	"github.com/praetor-engine/praetor/cluster/members"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -29,7 +30,8 @@ type Recovered struct {
 //
 // What only the lost disks had is lost. An entry that was being written when they were
 // lost may count now. A dry run ends before anything is written.
-func Recover(dataDir string, dry bool, log zerolog.Logger) (r Recovered, err error) {
+// first is the data of the new cluster's first entry, see package logentry.
+func Recover(dataDir string, dry bool, first []byte, log zerolog.Logger) (r Recovered, err error) {
 	if _, err := os.Stat(filepath.Join(dataDir, logstore.FileName)); err != nil {
 		return r, decision.Errorf(decision.KindNotFound, "%s has no log of a node: %v", dataDir, err)
 	}
@@ -64,7 +66,7 @@ func Recover(dataDir string, dry bool, log zerolog.Logger) (r Recovered, err err
 	if err != nil || dry {
 		return r, err
 	}
-	return r, r.leaveAlone(owner, logs, address)
+	return r, r.leaveAlone(owner, logs, address, first)
 }
 
 // check says whether the node can be recovered, and returns its address.
@@ -87,7 +89,7 @@ func (r *Recovered) check(owner *Owner, members raft.Configuration) (address raf
 
 // leaveAlone removes the other members. The new cluster id comes first: after a crash in between
 // the node refuses the others, and Recover can be repeated.
-func (r *Recovered) leaveAlone(owner *Owner, logs *logstore.Store, address raft.ServerAddress) error {
+func (r *Recovered) leaveAlone(owner *Owner, logs *logstore.Store, address raft.ServerAddress, first []byte) error {
 	term, err := logs.Term()
 	if err != nil {
 		return err
@@ -100,5 +102,9 @@ func (r *Recovered) leaveAlone(owner *Owner, logs *logstore.Store, address raft.
 		return err
 	}
 	alone := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(owner.ID), Address: address}}}
-	return logs.StoreLog(&raft.Log{Index: r.Index + 1, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(alone)})
+	logentry.StampOrigin(first, term, 0, 0)
+	return logs.StoreLogs([]*raft.Log{ // both or none
+		{Index: r.Index + 1, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(alone)},
+		{Index: r.Index + 2, Term: term, Type: raft.LogCommand, Data: first},
+	})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/app"
+	"github.com/praetor-engine/praetor/internal/machine"
 )
 
 type clusterCommands struct {
@@ -123,7 +124,7 @@ type clusterRecover struct {
 }
 
 func (c *clusterRecover) Run(env *environment) error {
-	r, err := cluster.Recover(c.Data, !c.Yes, zerolog.New(os.Stderr))
+	r, err := machine.Recover(c.Data, !c.Yes, zerolog.New(os.Stderr))
 	if err != nil {
 		return err
 	}

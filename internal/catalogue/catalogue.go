@@ -67,7 +67,7 @@ type Principal struct {
 // Catalogue is the registry's state.
 type Catalogue struct {
 	// Lead is by how much the positions of what is recorded run ahead of the log's index: tenants
-	// that moved in brought greater ones.
+	// that moved in brought greater ones, or a recovery left some out.
 	Lead uint64
 
 	settings    Settings

@@ -63,6 +63,9 @@ const (
 	// KindNameOffers brings the names that rankings gave to offers.
 	KindNameOffers Kind = 33
 
+	// KindLeap leaves out positions, and so ids.
+	KindLeap Kind = 61
+
 	KindSetDecisionLog Kind = 38
 
 	KindCreateOptimization          Kind = 40
@@ -204,6 +207,11 @@ type Operation struct {
 	Node    string `json:"node"` // whom it is about; of a backup, who made it
 	Address string `json:"address,omitempty"`
 	Index   uint64 `json:"index,omitempty"` // of the log: how much a backup holds
+}
+
+// Leap leaves out positions in the log, of which ids are made.
+type Leap struct {
+	By uint64 `json:"by" since:"10"`
 }
 
 // CreateTenant makes a tenant.

@@ -5,13 +5,17 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"testing"
 
+	"github.com/rs/zerolog"
+
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/snapshot"
 )
 
@@ -205,5 +209,36 @@ func TestEveryReleasesBackupOpens(t *testing.T) {
 		if got := n.known(); got != string(want) {
 			t.Errorf("%s: got\n%s\nwant\n%s", path, got, want)
 		}
+	}
+}
+
+// Events after a recovery come after those that only the lost disks had.
+func TestRecoveryUsesNoIDAgain(t *testing.T) {
+	nodes := trio(t)
+	lead, others := leader(t, nodes)
+	left := others[0]
+	if err := left.Node.Barrier(left.ctx); err != nil {
+		t.Fatal(err)
+	}
+	left.stop()
+	lead.tenant = nodes[0].tenant
+	for i := range 20 {
+		lead.model(fmt.Sprint("lost-", i), decision.Bayesian)
+	}
+	cursor := lead.head()
+	if _, err := machine.Recover(left.dir, false, zerolog.Nop()); err != nil {
+		t.Fatal(err)
+	}
+	n := start(t, left.dir, func(c *Config) { c.Cluster.NodeID = left.NodeID })
+	n.tenant = lead.tenant
+	n.model("new", decision.Bayesian)
+	if got := n.head(); !cursor.Less(got) {
+		t.Errorf("the new event is %s, want one after %s", got, cursor)
+	}
+	want := n.digest()
+	n.stop()
+	n = start(t, left.dir, func(c *Config) { c.Cluster.NodeID = left.NodeID })
+	if got := n.digest(); got.Sum() != want.Sum() {
+		t.Errorf("after a restart: %+v, want %+v", got, want)
 	}
 }

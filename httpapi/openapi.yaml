@@ -3080,7 +3080,8 @@ paths:
       x-role: operator
       summary: Take a node out of the cluster
       description: |
-        Its data cannot come back; its id can, with an empty data directory. A leader steps down first.
+        Its data cannot come back; its id can, with an empty data directory. A leader steps down first. A voter that runs is not removed (503) unless most
+        of the other voters are ready.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -3161,7 +3162,7 @@ paths:
       summary: Everything that this node has applied, as one file
       description: |
         A snapshot taken now, with checksums; `praetor snapshot restore` founds a cluster from it. X-Applied-Index is the last log entry in
-        it. It holds the hashes of keys and the secrets of configurations: keep it like the data.
+        it. It has every write that was acknowledged before, unless X-Stale is true: the node knew no leader. It holds the hashes of keys and the secrets of configurations: keep it like the data.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -3170,6 +3171,7 @@ paths:
         "200":
           description: the backup
           headers:
+            X-Stale: {$ref: "#/components/headers/Stale"}
             X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
             X-Applied-Index: {$ref: "#/components/headers/AppliedIndex"}
           content:
@@ -4269,7 +4271,7 @@ paths:
       summary: Whether the node should be sent requests
       description: |
         Ready is a node that scores: it has restored its state, has caught up with the log, and its state is that of the other nodes. It stays so when the leader
-        is lost, since scores go on with the last state. With `for=writes` it also has to know a leader. A node that is stopping is not ready, and serves on
+        is lost, since scores go on with the last state. It is not ready while its disk is full and a majority goes on without it. With `for=writes` it also has to know a leader. A node that is stopping is not ready, and serves on
         for its drain delay.
       security: []
       parameters:
@@ -4381,7 +4383,7 @@ components:
   headers:
     RequestIdHeader: {description: id of the request, required: true, schema: {type: string}}
     AppliedIndex: {description: log index of the write, schema: {type: integer, format: int64}}
-    Stale: {description: true where the node knows no leader and answers from its last state, schema: {type: boolean}}
+    Stale: {description: true where the node answers from its last state since it knows no leader or its disk is full, schema: {type: boolean}}
     RetryAfter: {description: seconds to wait, schema: {type: integer, format: int64}}
     RateLimit: {description: "what is left: \"class\";r=requests;t=seconds", schema: {type: string}}
     RateLimitPolicy: {description: "the limit: \"class\";q=requests;w=seconds", schema: {type: string}}

@@ -72,7 +72,7 @@ func (v Verdict) String() string {
 	case Accepted:
 		return "accepted"
 	case OtherData:
-		return "the cluster knows this node id with other data than it has now: restore its data directory, or, if that is lost, run praetor cluster remove with this id and start it with an empty one"
+		return "the cluster knows this node id with other data than it has now: start it with its data directory (not an older copy), or, if that is lost, run praetor cluster remove with this id and start it with an empty one"
 	default:
 		return "this node was removed from the cluster: start it with an empty data directory, and it joins anew"
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/app"
-	"github.com/praetor-engine/praetor/internal/machine"
 )
 
 type clusterCommands struct {
@@ -124,7 +123,7 @@ type clusterRecover struct {
 }
 
 func (c *clusterRecover) Run(env *environment) error {
-	r, err := machine.Recover(c.Data, !c.Yes, zerolog.New(os.Stderr))
+	r, err := app.Recover(c.Data, !c.Yes, zerolog.New(os.Stderr))
 	if err != nil {
 		return err
 	}

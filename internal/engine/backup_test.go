@@ -15,7 +15,6 @@ import (
 
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/decision"
-	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/snapshot"
 )
 
@@ -226,7 +225,7 @@ func TestRecoveryUsesNoIDAgain(t *testing.T) {
 		lead.model(fmt.Sprint("lost-", i), decision.Bayesian)
 	}
 	cursor := lead.head()
-	if _, err := machine.Recover(left.dir, false, zerolog.Nop()); err != nil {
+	if _, err := Recover(left.dir, false, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
 	n := start(t, left.dir, func(c *Config) { c.Cluster.NodeID = left.NodeID })

@@ -26,7 +26,6 @@ func commands(parts []part.Part) map[command.Kind]declared {
 	tables := slices.Concat(
 		settingsCommands, tenantCommands, modelCommands, experimentCommands, alertCommands, monitorCommands, offerCommands, decisionLogCommands,
 		optimizationCommands, warehouseCommands, erasureCommands, undoCommands, checkCommands, moveCommands,
-		recoveryCommands,
 	)
 	for _, p := range parts {
 		for _, c := range p.Commands() {

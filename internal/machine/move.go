@@ -25,6 +25,13 @@ import (
 var moveCommands = []declared{
 	on(command.KindMoveTenant, applyMoveTenant, audits("move", auditedTenants, func(c command.MoveTenant) string { return c.ID })),
 	{kind: command.KindImportTenant, apply: applyImportTenant, audit: unaudited("the tenant has an entry when it is complete"), grows: true},
+	on(command.KindLeap, applyLeap, unaudited("changes nothing that exists")),
+}
+
+// applyLeap leaves out positions, as after a recovery.
+func applyLeap(m *Machine, _ *entryContext, _ string, c command.Leap) (Nothing, error) {
+	m.Catalogue.Lead += c.By
+	return Nothing{}, nil
 }
 
 // ReasonMoves refines the refusal of a write that waits for its tenant to move.

@@ -1,4 +1,4 @@
-package machine
+package engine
 
 import (
 	"github.com/rs/zerolog"
@@ -6,10 +6,6 @@ import (
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/command"
 )
-
-var recoveryCommands = []declared{
-	on(command.KindLeap, applyLeap, unaudited("changes nothing that exists")),
-}
 
 // recoveryLeap is how many positions a recovery leaves out. Ids of events and interactions are
 // made of positions, and other systems know those that only the lost disks had. At 10,000 entries
@@ -25,9 +21,4 @@ func Recover(dataDir string, dry bool, log zerolog.Logger) (cluster.Recovered, e
 		return cluster.Recovered{}, err
 	}
 	return cluster.Recover(dataDir, dry, leap, command.LevelOf(leap), log)
-}
-
-func applyLeap(m *Machine, _ *entryContext, _ string, c command.Leap) (Nothing, error) {
-	m.Catalogue.Lead += c.By
-	return Nothing{}, nil
 }

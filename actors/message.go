@@ -20,6 +20,7 @@ type Observe struct {
 	Since     int64 // when the model's state began anew, Unix milliseconds
 	Trained   bool  // it began with a training
 	AnyWindow bool  // the log has catalogue.LevelOneWindow
+	ByOffer   bool  // the log has pending.LevelShown
 	Bounded   bool  // the log has command.LevelBounded
 	Pending   *Pending
 }

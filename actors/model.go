@@ -239,8 +239,8 @@ func (a *modelActor) observe(msg *Observe) {
 		if in := &outcomes[i]; in.Provisional && !(provisional && in.At >= since) {
 			continue
 		} else if provisional && in.Counted != nil && in.Counted.At >= since {
-			if in.Type == decision.NoResponse {
-				continue // it counts already
+			if in.CountedAlready(msg.ByOffer) {
+				continue
 			}
 			a.uncount(in)
 		}

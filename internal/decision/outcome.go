@@ -137,6 +137,12 @@ func (o *Outcome) Clone() *Outcome {
 	return &c
 }
 
+// CountedAlready reports whether the outcome is a silence that counted provisionally. With byOffer it
+// must have counted for the same offer: a late impression may have named another.
+func (o *Outcome) CountedAlready(byOffer bool) bool {
+	return o.Type == NoResponse && o.Counted != nil && (!byOffer || o.Counted.OfferID == o.OfferID)
+}
+
 // Silence returns what counted of the outcome's decision, for which Counted is set: that nobody
 // answered.
 func (o *Outcome) Silence() Outcome {

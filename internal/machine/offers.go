@@ -15,7 +15,7 @@ var offerCommands = []declared{
 // the silence of its decision counted before, an answer takes its place.
 func (m *Machine) count(ctx *entryContext, t *tenantRuntime, o *decision.Outcome, impression bool) {
 	m.Catalogue.CountOutcome(t.ID, o, m.silenceWindow(t, o), ctx.at)
-	if o.Counted != nil && o.Type == decision.NoResponse {
+	if o.CountedAlready(m.followsImpressions()) {
 		return
 	}
 	if o.Counted != nil {

@@ -64,6 +64,9 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 		return OutcomeResult{Err: pending.ErrNoDecision(o)}
 	}
 	o.Class = class
+	if impression {
+		m.shown(t, o)
+	}
 	if o.Provisional {
 		m.count(ctx, t, o, false)
 		return OutcomeResult{} // nothing happened that the history could have

@@ -115,7 +115,7 @@ func (sh *shard) erase(c *chunk, erased func(tenantID, customerID string, at dec
 // Due are decisions whose windows have ended, and of these the silent ones: without an
 // outcome that labels them.
 type Due struct {
-	Silent []Match // each with its first offer
+	Silent []Match // each with the offer that its silence is a no to
 	Window decision.Time
 
 	shard *shard
@@ -181,7 +181,8 @@ func (sh *shard) silent(v *view, c *chunk, at int, asks func(tenantID, family st
 	if !asks(v.tenantID, v.family()) {
 		return m, false
 	}
-	return v.match("", sh.store.node)
+	_, offerID := v.silentOffer(sh.store.node)
+	return v.match(offerID, sh.store.node)
 }
 
 // Done forgets the decisions that Due returned.

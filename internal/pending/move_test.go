@@ -1,6 +1,7 @@
 package pending
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -72,5 +73,36 @@ func TestMovedDecisions(t *testing.T) {
 	}
 	if silent != 499 {
 		t.Errorf("%d decisions were silent, want 499", silent)
+	}
+}
+
+// What was shown, and for which offer the silence counted, is known after a move.
+func TestImpressionsMove(t *testing.T) {
+	options := Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20}
+	from, to := New(options), New(options)
+	const begin = decision.Time(1_700_000_000_000)
+	d := newDecision(from, begin, rand.New(rand.NewPCG(1, 2)))
+	from.Remember(d)
+	for range 999 {
+		from.delaysOf(1, d.Family).add(0)
+	}
+	from.Show(1, "t1", d.ID, "offer-1", func(string) bool { return false })
+	from.Show(1, "t1", d.ID, "offer-2", func(string) bool { return true })
+	if got := from.Provisional(begin+1000, everybody, 10); len(got) != 1 || got[0].OfferID != "offer-2" {
+		t.Fatalf("Provisional() = %+v, want the silence of offer-2", got)
+	}
+	for part := range Parts {
+		moved, err := ReadMoved(string(from.AppendTenant(nil, "t1", part)), 7, "t1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		to.Take(moved)
+	}
+	if m, _ := seek(to, 7, "t1", d.ID, ""); m.OfferID != d.Offers[0].ID || m.Counted == nil || m.Counted.OfferID != "offer-2" {
+		t.Errorf("an outcome without an offer has %+v, want the first offer, and that offer-2 counted", m)
+	}
+	due, _ := to.Due(begin+2*hour, everybody)
+	if len(due.Silent) != 1 || due.Silent[0].OfferID != "offer-2" || math.Abs(due.Silent[0].Propensity-d.Offers[2].Propensity) > 1e-6 {
+		t.Errorf("Due() = %+v, want offer-2 with its propensity", due.Silent)
 	}
 }

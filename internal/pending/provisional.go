@@ -138,7 +138,9 @@ func (p *pass) over(sh *shard, q *queue, stage int, until decision.Time) {
 			}
 			if p.counts(sh, &v, place{c.slot, uint32(cur.at)}, stage) {
 				c.data[from] |= flagCounted
-				if m, ok := v.match("", sh.store.node); ok {
+				rank, offerID := v.silentOffer(sh.store.node)
+				v.ranking().setCounted(rank)
+				if m, ok := v.match(offerID, sh.store.node); ok {
 					p.counted = append(p.counted, m)
 				}
 			}

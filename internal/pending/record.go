@@ -22,7 +22,7 @@ import (
 //	names     ref       of the features: count, then each name and its kind
 //	values    of the features, in their order, see appendValue
 //	offers    uvarint, then for each a ref (id, category, attributes) and its
-//	          propensity (4 bytes, float32)
+//	          propensity (4 bytes, see offerState)
 //
 // A ref is the place of the part in the chunk, 3 bytes, little endian.
 const (
@@ -145,6 +145,7 @@ func readValue(r *wire.Reader, f *decision.Field) {
 // view reads a decision that lies in a chunk.
 type view struct {
 	chunk *chunk
+	place int // in the chunk
 	flags byte
 	at    decision.Time
 	body  wire.Reader // what follows the time
@@ -160,7 +161,7 @@ type view struct {
 // viewOf reads the head of the decision at a place. Its strings share the chunk's memory,
 // which changes when the chunk is used again.
 func viewOf(c *chunk, at int) view {
-	v := view{chunk: c, body: wire.NewReader(c.item(at))}
+	v := view{chunk: c, place: at, body: wire.NewReader(c.item(at))}
 	if v.flags = v.body.Byte(); v.flags&flagOwnID != 0 {
 		for shift := 0; shift < 8*ownIDSize; shift += 8 {
 			v.random |= uint64(v.body.Byte()) << shift
@@ -212,6 +213,10 @@ func (v *view) appendID(dst []byte, node uint32) []byte {
 // match reads the decision with one of its offers: the named one, the first without a
 // name. ok is false when it has no such offer. The match has its own memory.
 func (v *view) match(offerID string, node uint32) (m Match, ok bool) {
+	counted := -1
+	if v.flags&flagCounted != 0 {
+		counted = v.ranking().counted()
+	}
 	m = Match{
 		ID: string(v.appendID(nil, node)), TenantID: strings.Clone(v.tenantID), Tenant: v.tenant, At: v.at,
 		ModelID: strings.Clone(v.model.String()), Family: strings.Clone(v.model.String()),
@@ -230,17 +235,20 @@ func (v *view) match(offerID string, node uint32) (m Match, ok bool) {
 		offer := v.part()
 		bits := uint32(v.body.Byte()) | uint32(v.body.Byte())<<8 | uint32(v.body.Byte())<<16 | uint32(v.body.Byte())<<24
 		id, category := offer.String(), offer.String()
-		if i == 0 && v.flags&flagCounted != 0 {
+		if i == counted {
 			attributes := offer
 			m.Counted = &decision.Counted{
 				At: int64(v.at), OfferID: strings.Clone(id), CategoryID: strings.Clone(category), OfferAttributes: command.ReadRow(&attributes, nil).Clone(),
 			}
 		}
-		if offerID == "" || id == offerID {
-			m.OfferID, m.Propensity = strings.Clone(id), float64(math.Float32frombits(bits))
+		if !ok && (offerID == "" || id == offerID) {
+			m.OfferID, m.Propensity = strings.Clone(id), float64(stateOf(bits).propensity)
 			m.CategoryID = strings.Clone(category)
 			m.Offer = command.ReadRow(&offer, nil).Clone()
-			return m, v.body.Err() == nil && offer.Err() == nil
+			ok = offer.Err() == nil
+		}
+		if ok && i >= counted {
+			return m, v.body.Err() == nil
 		}
 	}
 	return m, false

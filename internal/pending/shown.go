@@ -1,0 +1,140 @@
+package pending
+
+import (
+	"encoding/binary"
+	"math"
+	"unsafe"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/hash"
+	"github.com/praetor-engine/praetor/internal/wire"
+)
+
+// The silence of a decision is a no to one offer: one of those that had an impression, else the
+// first. See DESIGN.md.
+
+// LevelShown is the level of the log from which impressions say which offer gets the silence.
+const LevelShown = 10
+
+// entrySize is the size of an offer in a decision: its reference and its propensity.
+const entrySize = refSize + 4
+
+// offerState is what a decision stores of an offer, in one float32: the propensity, plus 2 if the
+// silence counted provisionally for this offer, negative if it was shown. So the state goes through
+// files and moves as any propensity does.
+type offerState struct {
+	propensity     float32
+	shown, counted bool
+}
+
+func stateOf(bits uint32) offerState {
+	s := offerState{propensity: math.Float32frombits(bits &^ (1 << 31)), shown: bits>>31 == 1}
+	if s.counted = s.propensity >= 2; s.counted {
+		s.propensity -= 2
+	}
+	return s
+}
+
+func (s offerState) bits() uint32 {
+	if s.counted {
+		s.propensity += 2
+	}
+	if s.shown {
+		s.propensity = -s.propensity
+	}
+	return math.Float32bits(s.propensity)
+}
+
+// ranking is the offers of a decision as they lie in its chunk.
+type ranking []byte
+
+func (r ranking) len() int { return len(r) / entrySize }
+
+func (r ranking) state(i int) offerState {
+	return stateOf(binary.LittleEndian.Uint32(r[i*entrySize+refSize:]))
+}
+
+func (r ranking) set(i int, s offerState) {
+	binary.LittleEndian.PutUint32(r[i*entrySize+refSize:], s.bits())
+}
+
+// counted returns the rank of the offer for which the silence counted, if it did.
+func (r ranking) counted() int {
+	for i := range r.len() {
+		if r.state(i).counted {
+			return i
+		}
+	}
+	return 0
+}
+
+// setCounted notes the rank for which the silence counts. The first needs no note.
+func (r ranking) setCounted(rank int) {
+	for i := range r.len() {
+		s := r.state(i)
+		s.counted = i == rank && i > 0
+		r.set(i, s)
+	}
+}
+
+// ranking returns the decision's offers. The view must not have been read further than its head.
+func (v view) ranking() ranking {
+	_ = v.body.String() // the customer
+	names := v.part()
+	for range names.Count(2) {
+		readValue(&v.body, &decision.Field{Name: names.String(), Kind: decision.ValueKind(names.Byte())})
+	}
+	n := v.body.Count(entrySize)
+	if v.body.Err() != nil {
+		return nil
+	}
+	_, from, _ := v.chunk.head(v.place)
+	return v.chunk.data[from+v.body.Offset():][:n*entrySize]
+}
+
+// offerID returns the id of the offer at a rank; it shares the chunk's memory.
+func (v view) offerID(r ranking, rank int) string {
+	v.body = wire.NewReader(unsafe.String(&r[rank*entrySize], refSize))
+	offer := v.part()
+	return offer.String()
+}
+
+// silentOffer returns the rank and the id of the offer that the decision's silence is a no to. Of
+// several that were shown, the hash of the decision's id takes one.
+func (v *view) silentOffer(node uint32) (rank int, id string) {
+	r, shown := v.ranking(), uint64(0)
+	for i := range r.len() {
+		if r.state(i).shown {
+			shown++
+		}
+	}
+	if shown == 0 {
+		return 0, ""
+	}
+	var text [64]byte
+	skip := hash.Mix(hashOf(0, v.appendID(text[:0], node))) % shown
+	for ; !r.state(rank).shown || skip > 0; rank++ {
+		if r.state(rank).shown {
+			skip--
+		}
+	}
+	return rank, v.offerID(r, rank)
+}
+
+// Show notes the impression of an offer, in the decisions with the id whose family it means.
+func (s *Store) Show(tenant uint32, tenantID, id, offerID string, means func(family string) bool) {
+	s.mark(tenant, tenantID, id, func(v view, _ *byte) {
+		if !means(v.family()) {
+			return
+		}
+		r := v.ranking()
+		for i := range r.len() {
+			if v.offerID(r, i) == offerID {
+				state := r.state(i)
+				state.shown = true
+				r.set(i, state)
+				return
+			}
+		}
+	})
+}

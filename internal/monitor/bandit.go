@@ -235,7 +235,7 @@ func (l *Life) cause(p *Policy, v *Verdict, a *Allocation, now decision.Time) (c
 	if p.Epsilon != nil && *p.Epsilon < littleEpsilon {
 		return CauseEpsilon, fmt.Sprintf("ε is down to %.4f: one decision in %.0f explores", *p.Epsilon, 1/max(*p.Epsilon, 1e-6))
 	}
-	return CauseUnexplained, "no cause was found: look at the arms' evidence"
+	return CauseUnexplained, "not known, look at the arms' evidence"
 }
 
 func (l *Life) recentReset(now decision.Time) (Reset, bool) {

@@ -5525,7 +5525,7 @@ components:
       description: how the model learns from decisions
       properties:
         window: {type: [string, "null"], default: 1h, description: "how long outcomes may follow a decision, 1s to 168h; in an active experiment the longest of its models applies"}
-        silence: {type: [string, "null"], enum: [negative, ignore, null], description: "negative: a decision without a labelled outcome at the end of its window is learned as a negative; the bandits count it as one before, as soon as successes usually come, until an outcome takes its place. Default: negative for contextual_bandit, ignore for all others"}
+        silence: {type: [string, "null"], enum: [negative, ignore, null], description: "negative: a decision without a labelled outcome at the end of its window is learned as a negative; the bandits count it as one before, as soon as successes usually come, until an outcome takes its place. It is a negative of one of the offers that had an impression, else of the first. Default: negative for contextual_bandit, ignore for all others"}
     LearningConfig:
       type: object
       maxProperties: 100
@@ -6488,7 +6488,7 @@ components:
         registryStatus: {$ref: "#/components/schemas/RegistryStatus"}
         fault: {$ref: "#/components/schemas/Fault"}
         lastTrainedAt: {$ref: "#/components/schemas/TimeOrNull"}
-        responses: {type: integer, format: int64, description: "outcomes with a label that name the model, or that name none and followed a score it served"}
+        responses: {type: integer, format: int64, description: "outcomes with a label that name the model, or that name none and followed a score it served; recorded silence is a no, also if the model does not learn from it"}
         positives: {type: integer, format: int64}
         rate: {type: [number, "null"], format: double, description: null without responses}
         ciLower: {type: number, format: double, description: "of the rate, Wilson's interval at 95 %"}
@@ -6618,7 +6618,7 @@ components:
       type: object
       required: [responses, positives, rate, served, joined, joinedPositives, auc, logLoss, psi, calibration]
       properties: &figures
-        responses: {type: integer, format: int64, description: "outcomes with a label that name the model, or that name none and followed a score it served"}
+        responses: {type: integer, format: int64, description: "outcomes with a label that name the model, or that name none and followed a score it served; recorded silence is a no, also if the model does not learn from it"}
         positives: {type: integer, format: int64}
         rate: {type: [number, "null"], format: double}
         served: {type: integer, format: int64, description: scores}

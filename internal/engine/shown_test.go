@@ -3,13 +3,16 @@ package engine
 import (
 	"fmt"
 	"math"
+	"slices"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/engine/monitoring"
 	"github.com/praetor-engine/praetor/internal/evidence"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/monitor"
 	"github.com/praetor-engine/praetor/internal/offers"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
@@ -99,5 +102,33 @@ func TestTheOffersOfAPageShareItsSilence(t *testing.T) {
 	got := s.refusals()
 	if got["a"]+got["b"]+got["c"] != 300 || min(got["a"], got["b"], got["c"]) < 55 { // 100 ± 8.2
 		t.Errorf("the noes are %v, want a third of 300 for each of a, b and c", got)
+	}
+}
+
+// The scorecard does not learn from silence. Its rate must still be comparable with that of its challenger.
+func TestMonitoringCountsSilenceForEveryModel(t *testing.T) {
+	s := newShop(fresh(t, quick))
+	ids := s.visits(100)
+	s.report(ids[:10], "accept", "a")
+	s.report(ids[10:15], "dismiss", "a")
+	s.Outcomes.CountSilence(s.ctx, now()+learn.DefaultRewardWindow/2)
+	s.report(ids[15:25], "accept", "a")
+	s.Outcomes.RecordSilence(s.ctx, now()+2*oneHour)
+	r, err := s.Monitoring.Report(s.tenant, s.decider, 7, now()+2*oneHour)
+	if err != nil || r.Total.Responses != 100 || r.Total.Positives != 20 {
+		t.Errorf("got %d of %d, %v, want 20 of 100", r.Total.Positives, r.Total.Responses, err)
+	}
+}
+
+// The figures have noes, but the model gets none.
+func TestAlertOfAModelThatLearnsOnlyYeses(t *testing.T) {
+	s := newShop(fresh(t, quick))
+	s.decider = s.model("deaf", decision.ThompsonBandit, "family", `"f"`).ID
+	s.report(s.visits(150)[:100], "accept", "a")
+	s.Outcomes.RecordSilence(s.ctx, now()+2*oneHour)
+	monitoring.NewWatcher(s.Monitoring).Look(s.ctx, now()+2*oneHour)
+	r, err := s.Monitoring.Report(s.tenant, s.decider, 7, now()+2*oneHour)
+	if err != nil || !slices.ContainsFunc(r.Alerts, func(a monitor.AlertRecord) bool { return a.Name == monitor.RuleOneClass }) {
+		t.Errorf("got the alerts %+v, %v, want one_class", r.Alerts, err)
 	}
 }

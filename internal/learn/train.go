@@ -50,7 +50,7 @@ func ErrOneClass(op string, rows, positives int) error {
 	case positives == 0:
 		e.Msg = fmt.Sprintf("all %d labelled interactions are negative; at least one positive is needed", rows)
 	default:
-		e.Msg = fmt.Sprintf("all %d labelled interactions are positive; at least one negative is needed", rows)
+		e.Msg = fmt.Sprintf("all %d labelled interactions are positive; at least one negative is needed: report refusals, or set learningConfig.reward.silence to negative", rows)
 	}
 	return e
 }

@@ -44,9 +44,9 @@ func (m *Machine) uncount(ctx *entryContext, t *tenantRuntime, o *decision.Outco
 	}
 	mr := t.models[o.ModelID]
 	if mr != nil && m.Catalogue.Settings().Level >= labels.Level {
-		_, _, answers = mr.spec.Label(o)
+		_, answers = m.response(mr, o)
 	}
-	if answers && mr != nil && mr.spec.Reward.Silence {
+	if answers && mr != nil && m.countsSilence(mr) {
 		m.Monitor.Unrespond(mr.TenantID, mr.ID, decision.Time(silence.At), ctx.at)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/monitor"
 	"github.com/praetor-engine/praetor/internal/offers"
 	"github.com/praetor-engine/praetor/internal/pending"
 )
@@ -22,6 +23,19 @@ func TestSilenceChangesItsOfferFromItsLevelOn(t *testing.T) {
 			if r.Total.Responses != 1 || (got.Responses == 1) != (got.OfferID == want) {
 				t.Errorf("level %d: %s has %d of %d noes, want one, for %s", level, got.OfferID, got.Responses, r.Total.Responses, want)
 			}
+		}
+	}
+}
+
+func TestMonitoringCountsIgnoredSilenceFromItsLevelOn(t *testing.T) {
+	for level, want := range map[uint8]uint64{monitor.LevelSilence - 1: 1, monitor.LevelSilence: 2} {
+		l := atLevel(t, level)
+		l.create("m", decision.Scorecard)
+		yes, silence := outcome("accept", "c", "o"), outcome(decision.NoResponse, "d", "o")
+		yes.ModelID, silence.ModelID = "m", "m"
+		l.apply(recordCommand(yes), recordCommand(silence))
+		if got := l.m.Monitor.Life("t1", "m").Days[0].Responses; got != want {
+			t.Errorf("level %d: got %d responses, want %d", level, got, want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package monitor
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn/predictors"
@@ -173,6 +174,17 @@ func (l *Life) silence(now decision.Time) (days float64, silent bool) {
 func (l *Life) oneClass(date Date) (responses float64, broken bool) {
 	s := l.sum(date-weekDays+1, date)
 	return float64(s.Responses), s.Responses >= leastResponses && (s.Positives == 0 || s.Positives == s.Responses)
+}
+
+// WithOnlyYeses adds one_class to a model's alerts if it has learned from many positives and no negative.
+func WithOnlyYeses(all []Alert, model string, positives, negatives float64, now decision.Time) []Alert {
+	if positives < leastResponses || negatives > 0 || slices.ContainsFunc(all, func(a Alert) bool { return a.Name == RuleOneClass }) {
+		return all
+	}
+	return slices.Insert(all, 0, Alert{
+		ModelID: model, Rule: rule(RuleOneClass), Since: DateOf(now).Start(), Value: positives,
+		Message: fmt.Sprintf("it has learned from %.0f yeses and no refusal; set learningConfig.reward.silence to negative", positives),
+	})
 }
 
 // aucLow reports an AUC that is below lowAUC by more than chance explains. The standard error is

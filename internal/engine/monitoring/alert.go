@@ -9,6 +9,8 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/evidence"
+	"github.com/praetor-engine/praetor/internal/learn/types"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/monitor"
 )
@@ -92,9 +94,20 @@ func (s *Monitoring) broken(mr *machine.Model, life *monitor.Life, now decision.
 		return nil
 	}
 	if p := policyOf(mr, now); p != nil {
-		return life.BanditAlerts(mr.ID, p, now)
+		return withOnlyYeses(life.BanditAlerts(mr.ID, p, now), mr, now)
 	}
-	return life.Alerts(mr.ID, now)
+	return withOnlyYeses(life.Alerts(mr.ID, now), mr, now)
+}
+
+// withOnlyYeses adds the alert of a model in use that learns from every outcome and has never got a no.
+// Its figures do not show that where they have silence that it ignores.
+func withOnlyYeses(all []monitor.Alert, mr *machine.Model, now decision.Time) []monitor.Alert {
+	p := mr.Actor.Published()
+	if t, ok := types.Of(p.Spec.Type); all == nil || p.Fault != nil || p.Spec.Reward.Silence || !ok || !t.Learns(p.Spec) {
+		return all
+	}
+	learned := p.Evidence.Rows(evidence.ScopeGlobal, int64(now))[0]
+	return monitor.WithOnlyYeses(all, mr.ID, learned.Positives, learned.Negatives, now)
 }
 
 // closeAfter is how long a rule must be kept before its alert closes: a value that

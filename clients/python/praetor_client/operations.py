@@ -67,6 +67,8 @@ def rank(
     An offer is its id, or a mapping with `id` and, if there are any,
     `attributes`, `value`, `categoryId`, `name`.
     """
+    if isinstance(offers, (str, Mapping)) or hasattr(offers, "columns"):  # their letters, keys or columns would be ranked
+        raise TypeError(f'offers must be a list, got a {type(offers).__name__}; each offer is an id, or a mapping with id and attributes')
     body = _given(customerId=customer, customerAttributes=attributes, context=context, channelId=channel)
     body["offers"] = [{"id": o} if isinstance(o, str) else plain(o) for o in offers]
     path = _scorer(model, family, "/score-offer-set")

@@ -62,6 +62,12 @@ def test_missing_values_and_numpy_types(client: Client) -> None:
     assert scores.tolist() == pytest.approx([1 / (1 + np.exp(-1)), 0.5, 1 / (1 + np.exp(1))])
 
 
+@pytest.mark.parametrize("offers", ["travel", pd.DataFrame({"id": ["a", "b"], "value": [1, 2]}), {"id": "a", "value": 1}])
+def test_letters_and_columns_are_no_offers(client: Client, offers: object) -> None:
+    with pytest.raises(TypeError, match="must be a list"):
+        client.rank("any", offers)  # type: ignore[arg-type]
+
+
 def test_large_tables_are_sent_in_parts(client: Client) -> None:
     client.create_model("wide", "logistic_regression", modelState={"bias": 0, "weights": {"x": 0.0001}})
     frame = pd.DataFrame({"x": np.arange(12_000), "text": "t" * 300})  # 4 MB

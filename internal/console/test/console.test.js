@@ -131,7 +131,9 @@ visit("an operator chooses a tenant, and another", { role: "operator" }, async (
 visit("a test that is decided waits on the first page", {}, async (page) => {
   const item = page.locator(".needs li", { hasText: "Cards: logistic against Bayes" });
   await item.getByText("Cards, logistic is better, and you may stop").waitFor();
+  await item.getByText("This counts yeses, not what they are worth.").waitFor();
   await item.getByRole("link").click();
+  await page.getByText("a variant with fewer yeses may earn more").waitFor();
   await button(page, "Make Cards, logistic the champion").waitFor();
 });
 

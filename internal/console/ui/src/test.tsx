@@ -60,6 +60,7 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
           );
         })}</tbody>
       </table>
+      <p class="quiet">If your application ranks offers by value, a variant with fewer yeses may earn more. Compare what they earn before you decide.</p>
       {results.countedSince && <p class="quiet">Counted since {day(results.countedSince)}, when the split was changed.</p>}
       {results.variants.some((v: any) => v.open > 0) && <p class="quiet">Open answers count when the reward windows of their decisions are over: until then nobody knows who will not answer.</p>}
     </Scroll>

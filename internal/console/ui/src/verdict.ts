@@ -16,6 +16,8 @@ export function useNames(family?: string | null): Map<string, string> {
   return new Map((family ? [data] : data ?? []).flatMap((f: any) => f?.members ?? []).map((m: any) => [m.modelId, m.name]));
 }
 
+const yesesOnly = " This counts yeses, not what they are worth.";
+
 export function conclusion(e: any, r: any, names: Map<string, string>): Conclusion {
   const over = e.status === "completed" || e.status === "archived", stop = over ? "" : ", and you may stop";
   const champion = r.variants.find((v: any) => v.variant === "__champion__");
@@ -32,14 +34,14 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
       text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.` +
-        (also.length ? ` ${are(also)} better than the champion too; the test does not say which of them is best.` : "") + (lost.length ? ` ${are(lost)} worse than the champion.` : ""),
+        (also.length ? ` ${are(also)} better than the champion too; the test does not say which of them is best.` : "") + (lost.length ? ` ${are(lost)} worse than the champion.` : "") + yesesOnly,
     };
   }
-  if (lost.length && lost.length === challengers.length) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains.", decided: true, winner: champion };
+  if (lost.length && lost.length === challengers.length) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + yesesOnly, decided: true, winner: champion };
   if (lost.length) {
     return {
       answer: `${are(lost)} worse than the champion`, decided: false, harmful: true,
-      text: `${list(lost.map((v: any) => pct(v.rate)))} accepted against the champion's ${pct(champion?.rate)}: more than chance explains. ${are(challengers.filter((v: any) => !lost.includes(v)))} not decided.` +
+      text: `${list(lost.map((v: any) => pct(v.rate)))} accepted against the champion's ${pct(champion?.rate)}: more than chance explains. ${are(challengers.filter((v: any) => !lost.includes(v)))} not decided.` + yesesOnly +
         (over ? "" : " End the test. To go on with the others, start a new one with “praetor experiments create”."),
     };
   }

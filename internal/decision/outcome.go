@@ -165,6 +165,12 @@ func (o *Outcome) DecidedAt() (at Time, ok bool) {
 	return Time(id.Seconds) * 1000, ok
 }
 
+// Means reports whether the outcome means a family's decision with its id: several families may use a client's id.
+func (o *Outcome) Means(family string) bool {
+	_, unique := ParseDecisionID(o.DecisionID)
+	return unique || o.Family == "" || o.Family == family
+}
+
 // Answered reports whether an earlier outcome of the decision answered it, or its end in silence
 // was recorded.
 func (o *Outcome) Answered() bool { return slices.ContainsFunc(o.Earlier, OutcomeKind.Answers) }

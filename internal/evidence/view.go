@@ -70,6 +70,9 @@ type Adapted struct {
 // Mode returns what the view does to scores.
 func (v *View) Mode() Mode { return v.config.Mode }
 
+// Learns reports whether the model learns from every outcome.
+func (v *View) Learns() bool { return v.config.Learns }
+
 // Category returns the category that an offer's outcomes had last, empty where none is
 // known.
 func (v *View) Category(offerID string) string {

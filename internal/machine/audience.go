@@ -7,7 +7,6 @@ import (
 	"github.com/praetor-engine/praetor/actors"
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
-	"github.com/praetor-engine/praetor/internal/pending"
 )
 
 // flush sends what the entry recorded so far to the models that may learn from it.
@@ -86,7 +85,7 @@ func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outc
 	}
 	m.survey(t) // now, and not under the lock of Label, which rankings need
 	m.local.Pending.Label(t.Ordinal, t.ID, o.DecisionID, ctx.at, o.Class == decision.Positive, func(family string) bool {
-		if !means(o, family) {
+		if !o.Means(family) {
 			return false
 		}
 		for _, mr := range m.audience(t, family) {
@@ -96,22 +95,4 @@ func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outc
 		}
 		return !m.Directory.silent.Awaits(t.ID, family, o)
 	})
-}
-
-// followsImpressions reports whether silence is a no to an offer that was shown.
-func (m *Machine) followsImpressions() bool {
-	return m.Catalogue.Settings().Level >= pending.LevelShown
-}
-
-// shown notes an impression in its decision, where this node made that.
-func (m *Machine) shown(t *tenantRuntime, o *decision.Outcome) {
-	if m.local.Pending != nil && o.Joined && m.followsImpressions() {
-		m.local.Pending.Show(t.Ordinal, t.ID, o.DecisionID, o.OfferID, func(family string) bool { return means(o, family) })
-	}
-}
-
-// means reports whether an outcome means a family's decision: several families may use a client's id.
-func means(o *decision.Outcome, family string) bool {
-	_, unique := decision.ParseDecisionID(o.DecisionID)
-	return unique || o.Family == "" || o.Family == family
 }

@@ -4,7 +4,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
-	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/monitor"
 )
 
@@ -21,23 +20,10 @@ func (m *Machine) track(rec *catalogue.ModelRecord) *monitor.Track {
 	return m.local.Recorder.Track(rec.TenantID, rec.ID)
 }
 
-// response returns what an outcome is in a model's figures: its label, with silence as a no.
-func (m *Machine) response(mr *Model, o *decision.Outcome) (positive, ok bool) {
-	spec := learn.Spec{OutcomeWeights: mr.spec.OutcomeWeights, Reward: learn.Reward{Silence: m.countsSilence(mr)}}
-	positive, _, ok = spec.Label(o)
-	return positive, ok
-}
-
-// countsSilence reports whether recorded silence is in a model's figures. It does not matter whether
-// the model learns from it: the rates of a family's models must be comparable.
-func (m *Machine) countsSilence(mr *Model) bool {
-	return mr.spec.Reward.Silence || m.Catalogue.Settings().Level >= monitor.LevelSilence
-}
-
 // countForModel counts an outcome for the model that it names.
 func (m *Machine) countForModel(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) {
 	if mr := t.models[o.ModelID]; mr != nil {
-		if positive, ok := m.response(mr, o); ok {
+		if positive, ok := monitor.Response(mr.spec, o, m.Catalogue.Settings().Level); ok {
 			m.Monitor.Respond(mr.TenantID, mr.ID, decision.Time(o.At), ctx.at, positive, o.Type == decision.NoResponse)
 		}
 	}
@@ -53,7 +39,7 @@ func (m *Machine) join(t *tenantRuntime, o *decision.Outcome) {
 		if mr == nil {
 			return false, false
 		}
-		return m.response(mr, o)
+		return monitor.Response(mr.spec, o, m.Catalogue.Settings().Level)
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/labels"
+	"github.com/praetor-engine/praetor/internal/monitor"
 )
 
 var offerCommands = []declared{
@@ -42,11 +43,11 @@ func (m *Machine) uncount(ctx *entryContext, t *tenantRuntime, o *decision.Outco
 			m.Trials.Unanswer(t.ID, experimentID, variant, decision.Time(silence.At))
 		})
 	}
-	mr := t.models[o.ModelID]
-	if mr != nil && m.Catalogue.Settings().Level >= labels.Level {
-		_, answers = m.response(mr, o)
+	mr, level := t.models[o.ModelID], m.Catalogue.Settings().Level
+	if mr != nil && level >= labels.Level {
+		_, answers = monitor.Response(mr.spec, o, level)
 	}
-	if answers && mr != nil && m.countsSilence(mr) {
+	if answers && mr != nil && monitor.CountsSilence(mr.spec, level) {
 		m.Monitor.Unrespond(mr.TenantID, mr.ID, decision.Time(silence.At), ctx.at)
 	}
 }

@@ -64,8 +64,8 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 		return OutcomeResult{Err: pending.ErrNoDecision(o)}
 	}
 	o.Class = class
-	if impression {
-		m.shown(t, o)
+	if impression && o.Joined && m.local.Pending != nil && m.followsImpressions() {
+		m.local.Pending.Show(t.Ordinal, t.ID, o)
 	}
 	if o.Provisional {
 		m.count(ctx, t, o, false)
@@ -99,6 +99,10 @@ func (m *Machine) repeatsSilence(h *command.Header, o *decision.Outcome) bool {
 
 func errUnknownOutcome(key string) error {
 	return decision.Invalid("outcome", "want the key of an outcome type, got %q", key)
+}
+
+func (m *Machine) followsImpressions() bool {
+	return m.Catalogue.Settings().Level >= pending.LevelShown
 }
 
 // OutcomeInput is one outcome as a client sent it.

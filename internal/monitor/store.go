@@ -121,9 +121,6 @@ func (b *Store) forgetArms(l *Life, today Date) {
 	}
 }
 
-// LevelSilence is the level of the log from which silence is a response of a model that does not learn from it.
-const LevelSilence = 10
-
 // Respond counts a response that names the model: recorded now, of the time at. A silent one
 // is the engine's own record that nobody answered.
 func (b *Store) Respond(tenant, model string, at, now decision.Time, positive, silent bool) {

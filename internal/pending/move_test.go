@@ -82,12 +82,13 @@ func TestImpressionsMove(t *testing.T) {
 	from, to := New(options), New(options)
 	const begin = decision.Time(1_700_000_000_000)
 	d := newDecision(from, begin, rand.New(rand.NewPCG(1, 2)))
+	d.ID = "a-clients-id"
 	from.Remember(d)
 	for range 999 {
 		from.delaysOf(1, d.Family).add(0)
 	}
-	from.Show(1, "t1", d.ID, "offer-1", func(string) bool { return false })
-	from.Show(1, "t1", d.ID, "offer-2", func(string) bool { return true })
+	from.Show(1, "t1", &decision.Outcome{DecisionID: d.ID, OfferID: "offer-1", Family: "another"})
+	from.Show(1, "t1", &decision.Outcome{DecisionID: d.ID, OfferID: "offer-2", Family: d.Family})
 	if got := from.Provisional(begin+1000, everybody, 10); len(got) != 1 || got[0].OfferID != "offer-2" {
 		t.Fatalf("Provisional() = %+v, want the silence of offer-2", got)
 	}

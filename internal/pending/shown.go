@@ -121,15 +121,15 @@ func (v *view) silentOffer(node uint32) (rank int, id string) {
 	return rank, v.offerID(r, rank)
 }
 
-// Show notes the impression of an offer, in the decisions with the id whose family it means.
-func (s *Store) Show(tenant uint32, tenantID, id, offerID string, means func(family string) bool) {
-	s.mark(tenant, tenantID, id, func(v view, _ *byte) {
-		if !means(v.family()) {
+// Show notes an impression in its decision.
+func (s *Store) Show(tenant uint32, tenantID string, o *decision.Outcome) {
+	s.mark(tenant, tenantID, o.DecisionID, func(v view, _ *byte) {
+		if !o.Means(v.family()) {
 			return
 		}
 		r := v.ranking()
 		for i := range r.len() {
-			if v.offerID(r, i) == offerID {
+			if v.offerID(r, i) == o.OfferID {
 				state := r.state(i)
 				state.shown = true
 				r.set(i, state)

@@ -10,7 +10,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/evidence"
-	"github.com/praetor-engine/praetor/internal/learn/types"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/monitor"
 )
@@ -103,7 +102,7 @@ func (s *Monitoring) broken(mr *machine.Model, life *monitor.Life, now decision.
 // Its figures do not show that where they have silence that it ignores.
 func withOnlyYeses(all []monitor.Alert, mr *machine.Model, now decision.Time) []monitor.Alert {
 	p := mr.Actor.Published()
-	if t, ok := types.Of(p.Spec.Type); all == nil || p.Fault != nil || p.Spec.Reward.Silence || !ok || !t.Learns(p.Spec) {
+	if all == nil || p.Fault != nil || p.Spec.Reward.Silence || !p.Evidence.Learns() {
 		return all
 	}
 	learned := p.Evidence.Rows(evidence.ScopeGlobal, int64(now))[0]

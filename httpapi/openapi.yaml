@@ -611,7 +611,7 @@ paths:
       description: The rules that models break now, by model. Paused and archived models have none. An alert that was put off has `snoozedUntil`.
       parameters:
         - {name: modelId, in: query, schema: {type: string, maxLength: 255}}
-        - {name: rule, in: query, schema: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged]}}
+        - {name: rule, in: query, schema: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing]}}
         - {name: severity, in: query, schema: {type: string, enum: [info, warning, critical]}}
         - {name: state, in: query, description: "those that stand, the newest 20 of each model that were closed, or both", schema: {type: string, enum: [open, closed, all], default: open}}
         - {$ref: "#/components/parameters/Limit"}
@@ -6642,7 +6642,7 @@ components:
         snoozedUntil: {type: [string, "null"], format: date-time, description: when an alert that was put off is due again; null when it is not put off}
         snoozedBy: {type: string, description: who put it off}
         modelId: {type: string}
-        rule: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged]}
+        rule: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing]}
         severity: {type: string, enum: [info, warning, critical]}
         threshold: {type: number, format: double}
         goodWhen: {type: string}

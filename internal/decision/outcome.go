@@ -175,6 +175,11 @@ func (o *Outcome) Means(family string) bool {
 // was recorded.
 func (o *Outcome) Answered() bool { return slices.ContainsFunc(o.Earlier, OutcomeKind.Answers) }
 
+// Follows reports whether an earlier outcome of the decision had one of the types.
+func (o *Outcome) Follows(types []string) bool {
+	return slices.ContainsFunc(o.Earlier, func(k OutcomeKind) bool { return slices.Contains(types, k.Type) })
+}
+
 // OutcomeKind is an outcome's type with what it meant when it was applied.
 type OutcomeKind struct {
 	Type  string

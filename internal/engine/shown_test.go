@@ -132,3 +132,32 @@ func TestAlertOfAModelThatLearnsOnlyYeses(t *testing.T) {
 		t.Errorf("got the alerts %+v, %v, want one_class", r.Alerts, err)
 	}
 }
+
+func TestAlertOfYesesToOffersWithoutImpressions(t *testing.T) {
+	for _, c := range []struct {
+		name, accepted              string
+		impressions, refusals, want bool
+	}{
+		{name: "a page", accepted: "b", want: true},
+		{name: "the first offer", accepted: "a"},
+		{name: "with impressions", accepted: "b", impressions: true},
+		{name: "with refusals", accepted: "b", refusals: true},
+	} {
+		s := newShop(fresh(t, quick))
+		ids := s.visits(150)
+		s.report(ids[:20], "accept", "a")
+		s.Outcomes.CountSilence(s.ctx, now()+learn.DefaultRewardWindow/2)
+		if c.impressions {
+			s.report(ids, "impression", "a", "b")
+		}
+		s.report(ids[20:60], "accept", c.accepted)
+		if c.refusals {
+			s.report(ids[60:], "dismiss", "b")
+		}
+		monitoring.NewWatcher(s.Monitoring).Look(s.ctx, now())
+		r, err := s.Monitoring.Report(s.tenant, s.decider, 7, now())
+		if got := slices.ContainsFunc(r.Alerts, func(a monitor.AlertRecord) bool { return a.Name == "impressions_missing" }); err != nil || got != c.want {
+			t.Errorf("%s: got the alerts %+v, %v, want impressions_missing: %v", c.name, r.Alerts, err, c.want)
+		}
+	}
+}

@@ -29,6 +29,7 @@ const (
 	RulePredictorPSI  = "predictor_psi"
 	RuleCollapsed     = "bandit_collapsed"
 	RuleConverged     = "bandit_converged"
+	RuleImpressions   = "impressions_missing"
 )
 
 // Rule says what is looked at, and when it is good. Audit entries and events have its
@@ -64,7 +65,9 @@ const (
 	leastClass      = 50   // joined positives, and negatives, to judge an AUC
 	lowAUC          = 0.55 // with 50 of each its standard error at 0.5 is 0.058 (Hanley and McNeil, Radiology 143, 1982)
 	responsesDrop   = 0.2
-	driftsGoodFor   = 3 // days
+	leastUnshown    = 20   // yeses to offers without an impression, in a week
+	unshownShare    = 0.02 // of all yeses
+	driftsGoodFor   = 3    // days
 	alertsPerInputs = 20
 )
 
@@ -78,6 +81,7 @@ var Rules = []Rule{
 	{RulePredictorPSI, Warning, predictors.PSISignificant, "the PSI of every predictor is at most 0.25", "the PSI of a predictor is above 0.25: its values have shifted since the model was trained"},
 	{RuleCollapsed, Warning, leastEntropy, "a bandit's choices are spread over its arms: their entropy is 0.2 or more of the greatest there could be", "the entropy of a day's choices is below 0.2 though the evidence has not settled which arm is best"},
 	{RuleConverged, Info, surelyBest, "a bandit goes on learning which arm is best", "one arm is the best with a probability of 0.99, or choosing it loses at most 0.5 % of its rate: the test is over"},
+	{RuleImpressions, Warning, leastUnshown, "offers that are shown and not first have an impression", "20 yeses of a week, and 2 % of all, were to such offers without an impression: they get the yeses and the first offer the silence"},
 }
 
 func rule(name string) Rule {
@@ -115,6 +119,7 @@ func (l *Life) Alerts(model string, now decision.Time) []Alert {
 		{RuleAUC, (*Life).aucLow, "the AUC of the served scores is %.3f over the last 7 days"},
 		{RuleScorePSI, (*Life).scoresShifted, "the PSI of the served scores is %.3f"},
 		{RuleResponsesDrop, (*Life).responsesDropped, "responses changed by −%.0f %% on the week before"},
+		{RuleImpressions, (*Life).impressionsMissing, "at least %.0f yeses of the last 7 days were to an offer that was not first, so the order is learned wrongly; report an impression of each offer that is shown"},
 	} {
 		value, broken := c.breaks(l, today)
 		if !broken {
@@ -174,6 +179,11 @@ func (l *Life) silence(now decision.Time) (days float64, silent bool) {
 func (l *Life) oneClass(date Date) (responses float64, broken bool) {
 	s := l.sum(date-weekDays+1, date)
 	return float64(s.Responses), s.Responses >= leastResponses && (s.Positives == 0 || s.Positives == s.Responses)
+}
+
+func (l *Life) impressionsMissing(date Date) (yeses float64, broken bool) {
+	s := l.sum(date-weekDays+1, date)
+	return float64(s.Unshown), s.Unshown >= leastUnshown && float64(s.Unshown) >= unshownShare*float64(s.Positives)
 }
 
 // WithOnlyYeses adds one_class to a model's alerts if it has learned from many positives and no negative.

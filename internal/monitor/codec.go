@@ -15,9 +15,11 @@ import (
 //
 // A store in which an alert is snoozed has version 2, where each alert ends with its snooze:
 // builds that do not know them write the same as this one as long as there are none.
+// Version 3 also has Day.Unshown after each day; it is written only where one is not 0.
 const (
 	storeVersion   = 1
 	snoozedVersion = 2
+	unshownVersion = 3
 )
 
 // The encoded sizes of the smallest of each.
@@ -46,14 +48,18 @@ func (c *Capture) Append(b []byte) []byte {
 }
 
 func (c *Capture) version() byte {
+	version := byte(storeVersion)
 	for _, models := range c.lives {
 		for _, l := range models {
+			if slices.ContainsFunc(l.Days, func(d *Day) bool { return d.Unshown != 0 }) {
+				return unshownVersion
+			}
 			if slices.ContainsFunc(l.Open, func(s AlertRecord) bool { return s.SnoozedUntil != 0 }) {
-				return snoozedVersion
+				version = snoozedVersion
 			}
 		}
 	}
-	return storeVersion
+	return version
 }
 
 func (l *Life) append(b []byte, version byte) []byte {
@@ -70,13 +76,15 @@ func (l *Life) append(b []byte, version byte) []byte {
 	}
 	b = wire.AppendUvarint(b, uint64(len(l.Days)))
 	for _, d := range l.Days {
-		b = d.append(b)
+		if b = d.append(b); version >= unshownVersion {
+			b = wire.AppendUvarint(b, d.Unshown)
+		}
 	}
 	for _, list := range [][]AlertRecord{l.Open, l.Closed} {
 		b = wire.AppendUvarint(b, uint64(len(list)))
 		for i := range list {
 			b = list[i].append(b)
-			if version == snoozedVersion {
+			if version >= snoozedVersion {
 				b = wire.AppendString(wire.AppendVarint(b, int64(list[i].SnoozedUntil)), list[i].SnoozedBy)
 			}
 		}
@@ -129,8 +137,8 @@ func (h *Histogram) append(b []byte) []byte {
 func Read(s string) (*Capture, error) {
 	r := wire.NewReader(s)
 	version := r.Byte()
-	if version != storeVersion && version != snoozedVersion {
-		r.Fail("want a store of version %d or %d, got %d", storeVersion, snoozedVersion, version)
+	if version < storeVersion || version > unshownVersion {
+		r.Fail("want a store of version %d to %d, got %d", storeVersion, unshownVersion, version)
 	}
 	c := &Capture{lives: map[string]map[string]*Life{}}
 	for range r.Count(minTenant) {
@@ -155,6 +163,9 @@ func readLife(r *wire.Reader, model string, version byte) *Life {
 	}
 	for i := range r.Count(minDay) {
 		d := readDay(r)
+		if version >= unshownVersion {
+			d.Unshown = r.Uvarint()
+		}
 		if i > 0 && d.Date <= l.Days[i-1].Date {
 			r.Fail("want days in order, got %v after %v", d.Date, l.Days[i-1].Date)
 		}
@@ -177,7 +188,7 @@ func readAlerts(r *wire.Reader, model string, state State, version byte) (all []
 			*to = decision.Time(r.Varint())
 		}
 		s.Value, s.Rule = r.Float(), rule(s.Name)
-		if version == snoozedVersion {
+		if version >= snoozedVersion {
 			s.SnoozedUntil, s.SnoozedBy = decision.Time(r.Varint()), strings.Clone(r.String())
 		}
 		all = append(all, s)

@@ -20,6 +20,7 @@ type Day struct {
 	Date      Date
 	Responses uint64
 	Positives uint64 // of the responses
+	Unshown   uint64 // of the positives, see Store.Unshown
 	Scores    Histogram
 	// Joined are the scores that an outcome followed, by its label: those of
 	// negative ones, those of positive ones.
@@ -45,6 +46,7 @@ func (d *Day) clone() *Day {
 func (d *Day) add(o *Day) {
 	d.Responses += o.Responses
 	d.Positives += o.Positives
+	d.Unshown += o.Unshown
 	d.Scores.Merge(&o.Scores)
 	for i := range d.Joined {
 		d.Joined[i].Merge(&o.Joined[i])

@@ -140,6 +140,20 @@ func (b *Store) Respond(tenant, model string, at, now decision.Time, positive, s
 	}
 }
 
+// Unshown counts a response to an offer that was not first, in a decision without impressions. A no takes
+// a yes back: a client that reports its refusals needs no impressions.
+func (b *Store) Unshown(tenant, model string, at, now decision.Time, positive bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch d := b.day(b.life(tenant, model, now), DateOf(at), now); {
+	case d == nil:
+	case positive:
+		d.Unshown++
+	case d.Unshown > 0:
+		d.Unshown--
+	}
+}
+
 // Unrespond takes back a response that was not positive.
 func (b *Store) Unrespond(tenant, model string, at, now decision.Time) {
 	b.mu.Lock()

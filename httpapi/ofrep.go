@@ -257,13 +257,7 @@ func (s *Server) evaluateFlags(rq *request) error {
 		return nil
 	}
 	rq.etag = `"` + version + "-" + strconv.FormatInt(now.Unix(), 36) + `"`
-	var working sync.WaitGroup // they share an entry of the log
-	for i := range flags {
-		if f := &flags[i]; f.err == nil && !f.disabled {
-			working.Go(func() { _, f.err = f.expose(rq) })
-		}
-	}
-	working.Wait()
+	rq.exposeFlags(flags)
 	rq.out = append(rq.out, `{"flags":[`...)
 	for i := range flags {
 		if i > 0 {
@@ -277,6 +271,24 @@ func (s *Server) evaluateFlags(rq *request) error {
 	}
 	rq.out = append(rq.out, ']', '}', '\n')
 	return nil
+}
+
+// exposeFlags records one exposure of each optimization, however many flags name it.
+func (rq *request) exposeFlags(flags []flag) {
+	first := map[string]*flag{}
+	var working sync.WaitGroup // they share an entry of the log
+	for i := range flags {
+		if f := &flags[i]; f.err == nil && !f.disabled && first[f.optimizer.ID] == nil {
+			first[f.optimizer.ID] = f
+			working.Go(func() { _, f.err = f.expose(rq) })
+		}
+	}
+	working.Wait()
+	for i := range flags {
+		if f := &flags[i]; f.err == nil && !f.disabled {
+			*f = *first[f.optimizer.ID]
+		}
+	}
 }
 
 // freshETag reports whether a client's ETag is of this version and still holds.

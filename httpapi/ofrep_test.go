@@ -222,3 +222,16 @@ func TestArchivedFlagByName(t *testing.T) {
 		t.Errorf("got %+v, want the family of that name", f)
 	}
 }
+
+func TestAFlagThatIsNamedTwiceHasOneExposure(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	var got struct{ Flags []flagSeen }
+	a.must(200, post, prefixOFREP, a.service, fmt.Sprintf(`{"context":{"targetingKey":"v","flags":[%[1]q,"Signup page",%[1]q]}}`, o.ID)).into(t, &got)
+	if len(got.Flags) != 3 || got.Flags[1].Key != "Signup page" || got.Flags[2].Value == nil {
+		t.Errorf("got %+v, want a value for each name", got.Flags)
+	}
+	if n := a.Server.engine.Optimizations.Served.Served.Load(); n != 1 {
+		t.Errorf("got %d exposures, want 1", n)
+	}
+}

@@ -168,7 +168,7 @@ func checkLearner(m *catalogue.Model, state json.RawMessage) (err error) {
 	if Absent(state) {
 		state = nil
 	}
-	_, err = t.New(spec, state)
+	_, err = t.NewOfRequest(spec, state)
 	return err
 }
 

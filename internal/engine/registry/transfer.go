@@ -380,7 +380,7 @@ func stateBytes(m *catalogue.Model, state json.RawMessage) ([]byte, error) {
 	if modelconfig.Absent(state) {
 		state = nil
 	}
-	learner, err := t.New(spec, state)
+	learner, err := t.NewOfRequest(spec, state)
 	if err != nil {
 		return nil, err
 	}

@@ -95,7 +95,7 @@ const maxWeight = 1000
 func newLearner(spec *learn.Spec, problems *decision.Problems) *Learner {
 	l := &Learner{
 		config: parseConfig(spec, problems), uses: encode.NewInputs(spec).Uses, due: firstRescale,
-		customer: newEncoder(7, true, 24), traits: newEncoder(0, false, 256), offers: new(table),
+		customer: customerEncoder(), traits: traitsEncoder(), offers: new(table),
 		posteriors: make([]posterior, 1), dense: []float64{0},
 	}
 	l.rows = []*row{{w: []float64{startLogOdds}, c: []float64{0}, q: []float64{0}, changed: true}}

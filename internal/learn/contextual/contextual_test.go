@@ -218,6 +218,9 @@ func TestWeightsAreBounded(t *testing.T) {
 				t.Errorf("bounded %t: got %d weights of %s, and the bound is %d", bounded, got, name, maxWeights)
 			}
 		}
+		if text, _ := l.StateJSON(); (CheckSize(text) == nil) != bounded {
+			t.Errorf("bounded %t: CheckSize() = %v", bounded, CheckSize(text))
+		}
 		state := l.AppendState(nil)
 		if again, err := Load(learn.Spec{}, string(state)); !bytes.Equal(must(t, again, err).AppendState(nil), state) {
 			t.Errorf("bounded %t: got another state after loading", bounded)

@@ -63,6 +63,10 @@ func newEncoder(hats int, missing bool, most int) encoder {
 	return encoder{groups: []int32{0}, hats: hats, missing: missing, most: most}
 }
 
+func customerEncoder() encoder { return newEncoder(7, true, 24) }
+
+func traitsEncoder() encoder { return newEncoder(0, false, 256) }
+
 // seek returns the place of the input name from i on, and whether it is there.
 // Rows have mostly the same attributes, so it is mostly the next one.
 func (e *encoder) seek(i int, name string) (int, bool) {

@@ -3,6 +3,8 @@ package encode
 import (
 	"encoding/json"
 	"fmt"
+
+	"github.com/praetor-engine/praetor/internal/jsontext"
 )
 
 // Raw returns the key's value as it is, nil when absent or null.
@@ -33,13 +35,14 @@ func (o Object) List(key string, longest int) []json.RawMessage {
 	if raw == nil {
 		return nil
 	}
-	var v []json.RawMessage
-	switch {
-	case json.Unmarshal(raw, &v) != nil:
-		o.problems.Addf(o.Path(key), "must be an array, got %s", excerpt(raw))
+	var n jsontext.Length
+	if _ = n.UnmarshalJSON(raw); int(n) > longest { // before the elements take memory
+		o.problems.Addf(o.Path(key), "must have at most %d elements, got %d", longest, n)
 		return nil
-	case len(v) > longest:
-		o.problems.Addf(o.Path(key), "must have at most %d elements, got %d", longest, len(v))
+	}
+	var v []json.RawMessage
+	if json.Unmarshal(raw, &v) != nil {
+		o.problems.Addf(o.Path(key), "must be an array, got %s", excerpt(raw))
 		return nil
 	}
 	return v

@@ -75,14 +75,17 @@ func readState(raw json.RawMessage, p *decision.Problems) *model {
 func (r *stateReader) table(key string, dim int) table {
 	o := r.Object.Object(key)
 	ids := o.Keys()
-	vectors := make([]float32, 0, len(ids)*dim)
+	vectors := make([]float32, 0, min(len(ids)*dim, len(r.Raw(key))/len("0,")))
 	for _, id := range ids {
 		vectors = append(vectors, r.vector(o.Raw(id), o.Path(id), dim)...)
+	}
+	if len(vectors) != len(ids)*dim { // a problem was noted
+		return table{}
 	}
 	return newTable(ids, vectors)
 }
 
-// vector reads an array of n numbers; nil is an empty one.
+// vector reads an array of n numbers; nil is an empty one. A wrong one gives none.
 func (r *stateReader) vector(raw json.RawMessage, path string, n int) []float32 {
 	var v []float32
 	switch {
@@ -93,5 +96,5 @@ func (r *stateReader) vector(raw json.RawMessage, path string, n int) []float32 
 	default:
 		return v
 	}
-	return make([]float32, n)
+	return nil
 }

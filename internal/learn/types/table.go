@@ -36,7 +36,7 @@ var table = map[decision.ModelType]*Type{
 		New: epsilon.New, Load: epsilon.Load, Train: epsilon.Train, AlwaysLearns: true, Unlearns: true,
 	},
 	decision.ContextualBandit: {
-		New: contextual.New, Load: contextual.Load, Train: contextual.Train, AlwaysLearns: true, Unlearns: true,
+		New: contextual.New, CheckSize: contextual.CheckSize, Load: contextual.Load, Train: contextual.Train, AlwaysLearns: true, Unlearns: true,
 	},
 	decision.NeuralCF: {
 		New: neuralcf.New, Load: neuralcf.Load, Train: neuralcf.Train,

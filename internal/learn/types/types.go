@@ -16,6 +16,8 @@ type Type struct {
 	// the API's shape. Its errors name the fields at fault under "config" and
 	// "modelState".
 	New func(spec learn.Spec, state json.RawMessage) (learn.Learner, error)
+	// CheckSize refuses a state that would take New too much memory; nil: none does.
+	CheckSize func(state json.RawMessage) error
 	// Load makes a learner from the configuration and a binary state.
 	Load func(spec learn.Spec, state string) (learn.Learner, error)
 	// Train fits the model; nil for types that cannot be trained.
@@ -32,6 +34,17 @@ type Type struct {
 	// where it has these placeholders. Both nil: there are no secrets.
 	Redact      func(config json.RawMessage) json.RawMessage
 	KeepSecrets func(stored, updated json.RawMessage) (json.RawMessage, error)
+}
+
+// NewOfRequest is New for a state that a client sends. What is in the log has no bound of its
+// size: another build may have accepted it.
+func (t *Type) NewOfRequest(spec learn.Spec, state json.RawMessage) (learn.Learner, error) {
+	if t.CheckSize != nil && state != nil {
+		if err := t.CheckSize(state); err != nil {
+			return nil, err
+		}
+	}
+	return t.New(spec, state)
 }
 
 // Learns reports whether outcomes change the state of a model with this spec.

@@ -9,12 +9,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
-// maxAnswer bounds the answer of a batch or a ranking. Explanations make it as large as the model
-// for each row or offer.
-const maxAnswer = 64 << 20
-
-var errAnswerTooLarge = decision.Errorf(decision.KindTooLarge, "the answer would be larger than %d bytes; ask for fewer rows or offers, or without explanations", maxAnswer)
-
 // appendScore appends the answer of one score.
 func appendScore(dst []byte, req *scoring.Request, a *scoring.Answer) []byte {
 	dst = append(dst, '{')
@@ -172,7 +166,7 @@ func appendArms(dst []byte, arms []learn.ArmScore) []byte {
 	return dst
 }
 
-// appendRanking appends the answer of a score-offer-set. One that exceeds maxAnswer is incomplete.
+// appendRanking appends the answer of a score-offer-set. One that exceeds scoring.MaxAnswer is incomplete.
 func appendRanking(dst []byte, req *scoring.Request, a *scoring.Answer) []byte {
 	m, ranked := a.Model, a.Ranked
 	dst = jsontext.AppendString(append(dst, `{"modelId":`...), m.ID)
@@ -185,7 +179,7 @@ func appendRanking(dst []byte, req *scoring.Request, a *scoring.Answer) []byte {
 	dst = jsontext.AppendCount(dst, "count", len(ranked))
 	dst = append(dst, `,"scores":[`...)
 	degraded := false
-	for i := 0; i < len(ranked) && len(dst) <= maxAnswer; i++ {
+	for i := 0; i < len(ranked) && len(dst) <= scoring.MaxAnswer; i++ {
 		r := &ranked[i]
 		degraded = degraded || r.Degraded
 		if i > 0 {

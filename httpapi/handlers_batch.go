@@ -108,10 +108,10 @@ func (rq *request) batchRows(batch *scoring.Batch, refusal error) (count int, _ 
 // reserveResults counts the results of a batch while they grow. It counts their buffer, which
 // seldom changes, so few rows take a lock.
 func (rq *request) reserveResults() error {
-	if len(rq.results) > maxAnswer {
-		return errAnswerTooLarge
+	if len(rq.results) > scoring.MaxAnswer {
+		return scoring.ErrAnswerTooLarge
 	}
-	return rq.reserve(min(cap(rq.results), maxAnswer))
+	return rq.reserve(min(cap(rq.results), scoring.MaxAnswer))
 }
 
 // batchRow reads one row of a batch into the score memory.

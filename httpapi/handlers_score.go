@@ -137,8 +137,8 @@ func (s *Server) answerRanking(rq *request) error {
 	if err := s.engine.Rank(rq.ctx, &rq.score.request, &rq.score.answer); err != nil {
 		return err
 	}
-	if rq.out = appendRanking(rq.out, &rq.score.request, &rq.score.answer); len(rq.out) > maxAnswer {
-		return errAnswerTooLarge
+	if rq.out = appendRanking(rq.out, &rq.score.request, &rq.score.answer); len(rq.out) > scoring.MaxAnswer {
+		return scoring.ErrAnswerTooLarge
 	}
 	return nil
 }

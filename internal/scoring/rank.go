@@ -24,6 +24,7 @@ func (s *Service) rank(ctx context.Context, req *Request, a *Answer) {
 		})
 	}
 	a.Explained = req.Explain && explains(t.ModelType) && !t.bandit()
+	a.explained = 0
 	a.findInputs()
 	view, explores := t.View.(learn.RankView)
 	switch {
@@ -46,7 +47,7 @@ func (s *Service) rank(ctx context.Context, req *Request, a *Answer) {
 		}
 	}
 	if a.Explained {
-		distinguish(a.Ranked)
+		a.distinguish()
 	}
 	a.Undistinguished = len(a.Ranked) > 1 && !slices.ContainsFunc(a.Ranked, func(o OfferScore) bool { return o.Score != a.Ranked[0].Score })
 	a.sort(req)
@@ -160,13 +161,33 @@ func (a *Answer) scoreShared(req *Request, o *OfferScore) {
 // explain gives an offer the explanations of its score.
 func (a *Answer) explain(o *OfferScore) {
 	o.Baseline, o.Explanations = a.result.Baseline, slices.Clone(a.result.Explanations)
+	a.countExplanations(o.Explanations)
+}
+
+// MaxAnswer bounds the answer of a batch or a ranking, in bytes. Explanations make it as large as
+// the model for each row or offer.
+const MaxAnswer = 64 << 20
+
+// ErrAnswerTooLarge refuses a request whose answer exceeds MaxAnswer.
+var ErrAnswerTooLarge = decision.Errorf(decision.KindTooLarge, "the answer would be larger than %d bytes; ask for fewer rows or offers, or without explanations", MaxAnswer)
+
+// leastExplanation is the size of an explanation in JSON, without its name.
+const leastExplanation = len(`{"rule":"","contribution":0}`)
+
+// countExplanations ends the explaining of a ranking once it cannot be answered any more.
+func (a *Answer) countExplanations(list []learn.Explanation) {
+	for i := range list {
+		a.explained += leastExplanation + len(list[i].Name)
+	}
+	a.Explained = a.explained <= MaxAnswer
 }
 
 // distinguish finds what tells each offer from the others: by how much every part of its
 // score is above the average of the offers that are ranked. What speaks for all of them
 // alike, such as a customer who says yes to anything, is no reason to choose one. The
 // baseline is the offer's own doing, and a part of the input that is its id.
-func distinguish(ranked []OfferScore) {
+func (a *Answer) distinguish() {
+	ranked := a.Ranked
 	type part struct {
 		name string
 		rule bool
@@ -194,6 +215,9 @@ func distinguish(ranked []OfferScore) {
 		slices.SortFunc(o.Reasons, func(a, b learn.Explanation) int {
 			return cmp.Or(cmp.Compare(math.Abs(b.Value), math.Abs(a.Value)), cmp.Compare(a.Name, b.Name))
 		})
+		if a.countExplanations(o.Reasons); !a.Explained {
+			return
+		}
 	}
 }
 

@@ -89,6 +89,7 @@ type Answer struct {
 	record  []byte
 
 	remembered pending.Decision
+	explained  int // least bytes that the explanations of a ranking take in its answer
 }
 
 // OfferScore is one offer's place in a ranking.

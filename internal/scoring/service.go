@@ -91,6 +91,9 @@ func (s *Service) Rank(ctx context.Context, req *Request, a *Answer) error {
 		return err
 	}
 	s.rank(ctx, req, a)
+	if a.explained > MaxAnswer {
+		return ErrAnswerTooLarge
+	}
 	if req.DryRun {
 		a.DecisionID = ""
 		return nil

@@ -1,0 +1,81 @@
+package httpapi
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/scoring"
+)
+
+// numbered returns n items with commas between; format gets the numbers from 1 on.
+func numbered(n int, format string) string {
+	items := make([]string, n)
+	for i := range items {
+		items[i] = fmt.Sprintf(format, i+1)
+	}
+	return strings.Join(items, ",")
+}
+
+// allocatedBy returns the bytes that the process allocates while f runs.
+func allocatedBy(f func()) int {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return int(after.TotalAlloc - before.TotalAlloc)
+}
+
+func TestAStateIsNoLargerThanLearningMakesIt(t *testing.T) {
+	const models = "/api/v1/algorithm-models"
+	a := startAPI(t)
+	a.create(`{"key":"m","name":"m","modelType":"contextual_bandit"}`)
+	// An attribute of a customer, with its features from first on.
+	full := func(name string, first int) string {
+		values := make([]string, 24)
+		for i := range values {
+			values[i] = fmt.Sprintf(`{"value":"%d","feature":%d}`, i, first+9+i)
+		}
+		return fmt.Sprintf(`{"name":%q,"missing":%d,"number":%d,"values":[%s]}`, name, first, first+1, strings.Join(values, ","))
+	}
+	var wide []string
+	for i := range 256 {
+		wide = append(wide, full(fmt.Sprint(i), 1+33*i))
+	}
+	offers := `"offerAttributes":[` + numbered(2, `{"name":"%d","values":[`+strings.Repeat("{},", 255)+`{}]}`) + `]`
+	for want, state := range map[string]string{
+		"modelState.attributes: must have at most 256":        `{"attributes":[` + numbered(257, `{"name":"%[1]d","missing":%[1]d}`) + `],"traits":[{}]}`,
+		"modelState.offerAttributes: must have at most 256":   `{"offerAttributes":[` + numbered(257, `{"name":"%d"}`) + `],"traits":[{}]}`,
+		"modelState.attributes: must have at most 24 values":  `{"attributes":[{"name":"a","values":[` + numbered(25, `{"value":"%[1]d","feature":%[1]d}`) + `]}],"Attributes":[],"traits":[{}]}`,
+		"modelState: must have at most 4194304 pairs of feat": `{"attributes":[` + strings.Join(wide, ",") + `],` + offers + `}`,
+	} {
+		const model = `"key":"x","name":"x","modelType":"contextual_bandit"`
+		const export = `{"format":"praetor","formatVersion":1,"model":{` + model + `,"status":"draft","version":1},`
+		for _, r := range []*reply{
+			a.do(post, models, a.editor, `{`+model+`,"modelState":`+state+`}`),
+			a.do(put, models+"/m", a.editor, `{"modelState":`+state+`}`),
+			a.do(post, models+"/import", a.admin, export+`"modelState":`+state+`}`),
+			a.do(post, models+"/import", a.admin, export+`"versions":[{"version":1,"reason":"train","modelType":"contextual_bandit","modelState":`+state+`}]}`),
+		} {
+			if r.status != 400 || !strings.Contains(string(r.body), want) {
+				t.Errorf("got %d %.200s, want 400 with %q", r.status, r.body, want)
+			}
+		}
+	}
+}
+
+func TestATooLargeRankingEndsEarly(t *testing.T) {
+	const models = "/api/v1/algorithm-models"
+	a := startAPI(t)
+	a.create(`{"key":"m","name":"m","modelType":"logistic_regression","modelState":{"averages":{` + numbered(10_000, `"%d":1`) + `}}}`)
+	var r *reply
+	took := allocatedBy(func() {
+		r = a.do(post, models+"/m/score-offer-set?explain=true", a.service, `{"decisionId":"d","offers":[`+numbered(maxOffers, `{"id":"%d"}`)+`]}`)
+	})
+	if r.status != 413 || took > 2*scoring.MaxAnswer {
+		t.Errorf("got %d after %d MB, want 413 after at most %d MB", r.status, took>>20, 2*scoring.MaxAnswer>>20)
+	}
+	// Nobody got the ranking, so it must not wait for an outcome.
+	a.must(404, post, "/api/v1/respond", a.service, `{"decisionId":"d","outcome":"accept"}`)
+}

@@ -79,3 +79,34 @@ func TestATooLargeRankingEndsEarly(t *testing.T) {
 	// Nobody got the ranking, so it must not wait for an outcome.
 	a.must(404, post, "/api/v1/respond", a.service, `{"decisionId":"d","outcome":"accept"}`)
 }
+
+func TestLargeExplanationsOfFewOffersTakeATurn(t *testing.T) {
+	a := startAPI(t)
+	a.create(`{"key":"m","name":"m","modelType":"logistic_regression","modelState":{"averages":{` + numbered(3000, `"%d":1`) + `}}}`)
+	rank := func(offers int) int {
+		return a.testServer.do(post, "/api/v1/algorithm-models/m/score-offer-set?explain=true", a.service, `{"offers":[`+numbered(offers, `{"id":"%d"}`)+`]}`).status
+	}
+	p, _ := a.Server.gate.Authenticate([]byte(a.service))
+	tenant := senderOf(&p).tenant
+	working := a.turns.count(tenant, 1)
+	for range tenantTurns {
+		working <- struct{}{}
+	}
+	if got := rank(2); got != 200 {
+		t.Errorf("a small answer: got %d, want 200 without a turn", got)
+	}
+	status := make(chan int, 1)
+	go func() { status <- rank(fewExplained) }()
+	waitFor(t, func() bool {
+		a.turns.mu.Lock()
+		defer a.turns.mu.Unlock()
+		return a.turns.tenants[tenant].requests > 1 || len(status) > 0
+	})
+	if len(status) > 0 {
+		t.Error("a large answer was made without a turn")
+	}
+	<-working
+	if got := <-status; got != 200 {
+		t.Errorf("in its turn: got %d, want 200", got)
+	}
+}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"errors"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -122,14 +123,18 @@ func (s *Server) rank(rq *request) (err error) {
 	if err := rq.offerSetBody(); err != nil {
 		return err
 	}
-	if req := &rq.score.request; req.Explain && len(req.Offers) > fewExplained {
-		return rq.inTurn(s.answerRanking)
+	if req := &rq.score.request; !req.Explain || len(req.Offers) <= fewExplained {
+		req.MaxExplained = keepBytes
+		if err := s.answerRanking(rq); !req.Explain || !errors.Is(err, scoring.ErrAnswerTooLarge) {
+			return err
+		}
+		req.MaxExplained = 0
 	}
-	return s.answerRanking(rq)
+	return rq.inTurn(s.answerRanking)
 }
 
 // fewExplained is how many offers are explained without a turn. Each explanation is as large
-// as the model.
+// as the model, so these too start again in a turn when they exceed keepBytes.
 const fewExplained = 20
 
 func (s *Server) answerRanking(rq *request) error {

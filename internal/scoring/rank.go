@@ -24,7 +24,7 @@ func (s *Service) rank(ctx context.Context, req *Request, a *Answer) {
 		})
 	}
 	a.Explained = req.Explain && explains(t.ModelType) && !t.bandit()
-	a.explained = 0
+	a.room = cmp.Or(req.MaxExplained, MaxAnswer)
 	a.findInputs()
 	view, explores := t.View.(learn.RankView)
 	switch {
@@ -177,9 +177,9 @@ const leastExplanation = len(`{"rule":"","contribution":0}`)
 // countExplanations ends the explaining of a ranking once it cannot be answered any more.
 func (a *Answer) countExplanations(list []learn.Explanation) {
 	for i := range list {
-		a.explained += leastExplanation + len(list[i].Name)
+		a.room -= leastExplanation + len(list[i].Name)
 	}
-	a.Explained = a.explained <= MaxAnswer
+	a.Explained = a.room >= 0
 }
 
 // distinguish finds what tells each offer from the others: by how much every part of its

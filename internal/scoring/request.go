@@ -35,6 +35,9 @@ type Request struct {
 	Offer  Offer
 	Offers []Offer // of Rank: the offers to rank
 	Valued bool    // the offers have values: their rank is by score × value
+	// MaxExplained bounds the bytes of a ranking's explanations; 0 is MaxAnswer. Beyond it Rank
+	// returns ErrAnswerTooLarge, and there is no decision.
+	MaxExplained int
 }
 
 // Offer is one offer of a request.
@@ -89,7 +92,7 @@ type Answer struct {
 	record  []byte
 
 	remembered pending.Decision
-	explained  int // least bytes that the explanations of a ranking take in its answer
+	room       int // bytes that further explanations of a ranking may take; negative: too many
 }
 
 // OfferScore is one offer's place in a ranking.

@@ -91,7 +91,7 @@ func (s *Service) Rank(ctx context.Context, req *Request, a *Answer) error {
 		return err
 	}
 	s.rank(ctx, req, a)
-	if a.explained > MaxAnswer {
+	if a.room < 0 {
 		return ErrAnswerTooLarge
 	}
 	if req.DryRun {

@@ -38,3 +38,12 @@ func TestWrongStatesAreRefusedBeforeTheyTakeMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestEntriesOfAStateAreBounded(t *testing.T) {
+	table := `{` + strings.Repeat(`"":1,`, 600_000) + `"a":1}`
+	state := []byte(`{"weights":` + table + `,"averages":` + table + `}`)
+	err := CheckUpdate(&catalogue.Model{ModelType: decision.LogisticRegression}, &catalogue.ModelFields{ModelState: state})
+	if err == nil || !strings.Contains(err.Error(), "at most 1200000") {
+		t.Errorf("got %v, want a refusal of 1 200 002 entries", err)
+	}
+}

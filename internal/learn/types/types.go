@@ -16,7 +16,7 @@ type Type struct {
 	// the API's shape. Its errors name the fields at fault under "config" and
 	// "modelState".
 	New func(spec learn.Spec, state json.RawMessage) (learn.Learner, error)
-	// CheckSize refuses a state that would take New too much memory; nil: none does.
+	// CheckSize refuses a state that would take New too much memory in a way of its own; may be nil.
 	CheckSize func(state json.RawMessage) error
 	// Load makes a learner from the configuration and a binary state.
 	Load func(spec learn.Spec, state string) (learn.Learner, error)
@@ -39,6 +39,9 @@ type Type struct {
 // NewOfRequest is New for a state that a client sends. What is in the log has no bound of its
 // size: another build may have accepted it.
 func (t *Type) NewOfRequest(spec learn.Spec, state json.RawMessage) (learn.Learner, error) {
+	if err := checkEntries(state); err != nil {
+		return nil, err
+	}
 	if t.CheckSize != nil && state != nil {
 		if err := t.CheckSize(state); err != nil {
 			return nil, err

@@ -52,8 +52,8 @@ type Machine struct {
 	lead      atomic.Uint64 // the catalogue's, for Lead
 }
 
-// Lead returns by how much positions run ahead of the log's index, since a tenant came from a
-// cluster with a longer log. It is safe from any goroutine.
+// Lead returns by how much positions run ahead of the log's index, after a recovery or since a
+// tenant came from a longer log. It is safe from any goroutine.
 func (m *Machine) Lead() uint64 { return m.lead.Load() }
 
 // Options is what one node has and the others need not have: what applying a
@@ -197,6 +197,7 @@ func (m *Machine) Apply(e *cluster.Entry) cluster.Applied {
 	if err := ctx.batch.Commit(); err != nil {
 		m.halt(err, "cannot store log entry %d", e.Index)
 	}
+	m.lead.Store(m.Catalogue.Lead)
 	ctx.pending.Done()
 	return cluster.Applied{Results: results, Done: ctx.pending.Passed()}
 }

@@ -97,7 +97,6 @@ func applyImportTenant(m *Machine, ctx *entryContext, _ *command.Header, payload
 	}
 	if position > ctx.index {
 		m.Catalogue.Lead += position - ctx.index
-		m.lead.Store(m.Catalogue.Lead)
 	}
 	for _, p := range pieces {
 		if p.Section != "" {

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/praetor-engine/praetor/cluster/nodeport"
+	"github.com/praetor-engine/praetor/cluster/raftlogger"
 	"github.com/praetor-engine/praetor/internal/certificate"
 )
 
@@ -34,7 +35,7 @@ func (n *Node) openTransport() (raft.Transport, raft.ServerAddress, error) {
 		Advertise: n.cfg.advertised(), Self: &n.dir.Owner.Self, Certificates: n.certificates, JoinSecrets: n.cfg.JoinSecrets, Peers: n.cfg.Peers,
 		Check: n.checkData, OnRemoved: n.refusedAsRemoved, Serve: n.serve,
 	}, n.log)
-	n.net, n.links = nodeport.NewTransport(p, 2*n.cfg.times(false).heartbeat, newBridge(n.log)), nodeport.NewLinks(p)
+	n.net, n.links = nodeport.NewTransport(p, 2*n.cfg.times(false).heartbeat, raftlogger.New(n.log, false)), nodeport.NewLinks(p)
 	return n.net, n.net.LocalAddr(), nil
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/praetor-engine/praetor/cluster/datadir"
 	"github.com/praetor-engine/praetor/cluster/logstore"
+	"github.com/praetor-engine/praetor/cluster/raftlogger"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
@@ -130,9 +131,7 @@ func (n *Node) raftConfig(alone bool) *raft.Config {
 	c.SnapshotInterval = 365 * 24 * time.Hour
 	c.ShutdownOnRemove = false
 	c.NoLegacyTelemetry = true
-	logger := newBridge(n.log)
-	logger.alone = alone
-	c.Logger = logger
+	c.Logger = raftlogger.New(n.log, alone)
 	return c
 }
 

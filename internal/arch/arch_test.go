@@ -72,6 +72,7 @@ var may = map[string][]string{
 	"snapshot":                     {"internal/decision"},
 	"cluster":                      {"cluster/", "internal/certificate", "internal/decision", "internal/wire", "snapshot"},
 	"cluster/logentry":             {"internal/decision", "internal/wire"},
+	"cluster/raftlogger":           {"cluster/logstore", "cluster/nodeport"},
 	"cluster/logtime":              {},
 	"cluster/members":              {"internal/decision", "internal/wire"},
 	"cluster/logstore":             {"internal/durable", "cluster/logentry", "cluster/members", "internal/decision"},
@@ -80,7 +81,7 @@ var may = map[string][]string{
 	"cluster/datadir":              {"internal/durable", "cluster/logentry", "cluster/logstore", "cluster/members", "internal/decision", "internal/wire", "snapshot"},
 	"actors":                       {"internal/attribution", "internal/decision", "internal/evidence", "internal/learn", "internal/learn/types", "internal/optimization"},
 	// What a client may set of a model, and what learners make of it.
-	"internal/modelconfig": {"internal/catalogue", "internal/decision", "internal/evidence", "internal/evolve", "internal/learn", "internal/learn/types"},
+	"internal/modelconfig": {"internal/catalogue", "internal/decision", "internal/evidence", "internal/evolve", "internal/experiment", "internal/learn", "internal/learn/types"},
 	"internal/admission":   {"internal/decision"},
 	// What the state machine and the parts in folders of their own know of each other.
 	"internal/part":  {"internal/command", "internal/decision", "internal/event"},
@@ -154,10 +155,11 @@ var may = map[string][]string{
 	"internal/app":      {"snapshot", "cluster", "httpapi", "internal/certificate", "internal/decision", "internal/endpoint", "internal/engine", "internal/engine/core", "internal/engine/lakes", "internal/mlclient", "internal/objectstore", "internal/part", "internal/vault", "internal/trace"},
 	// What the commands of the CLI do, beyond flags and printing.
 	"internal/assistant":        {"client"},
+	"internal/doctor":           {"client"},
 	"internal/moving":           {"client"},
 	"internal/completion":       {},
 	"internal/evaluate/offline": {"internal/decision", "internal/engine/registry", "internal/evaluate", "internal/evaluate/logged"},
-	"cmd/praetor":               {"internal/durable", "client", "internal/assistant", "internal/completion", "internal/moving", "internal/evaluate/", "cluster", "snapshot", "internal/app", "internal/decision", "internal/demo", "internal/engine/core", "internal/engine/registry", "internal/machine", "internal/evaluate", "internal/historyfile", "internal/lakerows", "internal/objectstore", "internal/state"},
+	"cmd/praetor":               {"internal/durable", "client", "internal/assistant", "internal/completion", "internal/doctor", "internal/moving", "internal/evaluate/", "cluster", "snapshot", "internal/app", "internal/decision", "internal/demo", "internal/engine/core", "internal/engine/registry", "internal/machine", "internal/evaluate", "internal/historyfile", "internal/lakerows", "internal/objectstore", "internal/state"},
 	"internal/arch":             {},
 	"bench":                     {"bench/chart", "bench/generator", "bench/nodes", "bench/peers", "bench/rawraft", "bench/results", "cluster", "httpapi", "internal/app", "client", "internal/decision", "internal/engine", "internal/machine", "internal/simulator", "snapshot"},
 	// What looks at nodes from outside knows nothing of what is in them.

@@ -1,4 +1,5 @@
-package cluster
+// Package raftlogger writes the messages of the Raft library into the node's own log.
+package raftlogger
 
 import (
 	"errors"
@@ -27,8 +28,9 @@ type bridge struct {
 	repeats *repeats
 }
 
-func newBridge(l zerolog.Logger) *bridge {
-	return &bridge{log: l.With().Str("from", "raft").Logger(), repeats: &repeats{last: make(map[string]time.Time)}}
+// New returns a logger for Raft. A node that is alone logs Raft's warnings at debug.
+func New(l zerolog.Logger, alone bool) hclog.Logger {
+	return &bridge{log: l.With().Str("from", "raft").Logger(), alone: alone, repeats: &repeats{last: make(map[string]time.Time)}}
 }
 
 // repeats remembers recent messages: Raft reports a peer that is down with every heartbeat.

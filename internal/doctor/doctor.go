@@ -1,0 +1,86 @@
+// Package doctor finds what is wrong with a node in its metrics.
+package doctor
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/praetor-engine/praetor/client"
+)
+
+// Ailment is something wrong with a node that its metrics show.
+type Ailment struct {
+	Runbook string `json:"runbook"` // the heading in docs/runbook.md
+	What    string `json:"what"`
+	Do      string `json:"do"`
+}
+
+// symptom finds an ailment; found is false without the metric.
+type symptom struct {
+	metric string
+	sick   func(v float64, m client.NodeMetrics) bool
+	Ailment
+}
+
+func above(limit float64) func(float64, client.NodeMetrics) bool {
+	return func(v float64, _ client.NodeMetrics) bool { return v > limit }
+}
+
+func isZero(v float64, _ client.NodeMetrics) bool { return v == 0 }
+
+// symptoms are the conditions of the alerts in deploy/prometheus that one request shows.
+var symptoms = []symptom{
+	{"praetor_leader_known", isZero, Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", "bring back the nodes that are down, or the network between their node ports; only when the disks of most voters are lost for good: praetor cluster recover"}},
+	{"praetor_ready", isZero, Ailment{"praetornodenotready", "the node takes no traffic", "GET /readyz says why"}},
+	{"praetor_replica_diverged", above(0), Ailment{"praetorreplicadiverged", "the node's state differs from that of most nodes", "replace the node"}},
+	{"praetor_disk_full", above(0), Ailment{"praetordiskfull", "the disk is full: no writes", "make room; the node goes on by itself"}},
+	{"praetor_disk_free_bytes", func(v float64, m client.NodeMetrics) bool { return v < 0.15*m["praetor_disk_bytes"] }, Ailment{"praetordiskfull", "less than 15 % of the disk is free", "make room before a tenth is left: writes stop there"}},
+	{"praetor_backup_failing", above(0), Ailment{"praetorbackupfails", "the last backup failed", "the node's log says why; it is tried again every minute"}},
+	{"praetor_backup_timestamp_seconds", func(v float64, m client.NodeMetrics) bool {
+		return v > 0 && float64(time.Now().Unix())-v > 2*m["praetor_backup_interval_seconds"]
+	}, Ailment{"praetorbackupfails", "the newest backup is older than two times --backup-every", "look at the log of the node that leads"}},
+	{"praetor_backup_timestamp_seconds", func(v float64, m client.NodeMetrics) bool {
+		started, known := m["process_start_time_seconds"]
+		return v == 0 && known && float64(time.Now().Unix())-started > 3600
+	}, Ailment{"praetorbackupfails", "--backup-dir has no backup of this cluster", "look at the log of the node that leads; all nodes need the same place"}},
+	{"praetor_backups_foreign", above(0), Ailment{"foreign-backups", "--backup-dir has backups of another cluster, from before a restore or a recovery, or of an older build", "if this cluster began empty by mistake, restore one; else move or delete them, as --backup-keep does not"}},
+	{"praetor_lake_failing", above(0), Ailment{"praetorlakelags", "the lake cannot be written", "the node's log says why"}},
+	{"praetor_lake_lag_seconds", above(3600), Ailment{"praetorlakelags", "the lake does not have the last hour", "look at the log of the node that leads"}},
+	{"praetor_certificates_unusable", above(0), Ailment{"praetorcertificateunusable", "the files of a certificate cannot be used", "the node's log says why; mend them before the node restarts"}},
+	{"praetor_memory_full", above(0), Ailment{"praetormemoryfull", "memory runs short: no writes that need more", "give the node more memory, or delete what nobody uses"}},
+	{"praetor_retention_waits", above(0), Ailment{"praetorretentionwaits", "lower limits on what is stored wait, since they would drop much at once", "put the limits back, or start the nodes with a higher --max-drop"}},
+	{"praetor_clock_skew_seconds", func(v float64, _ client.NodeMetrics) bool { return math.Abs(v) > 5 }, Ailment{"praetorclockwrong", "the clock is more than 5 seconds off", "mend NTP on this machine"}},
+	{"praetor_models_faulted", above(0), Ailment{"praetormodelfaulted", "a model is out of service", "praetor monitor shows which; restore one of its versions, or reset its learning"}},
+	{"praetor_optimizations_faulted", above(0), Ailment{"praetormodelfaulted", "an optimization is out of service", "the node's log says which, and why"}},
+	{"praetor_webhooks_failing", above(0), Ailment{"praetorwebhooksfail", "a webhook does not take its messages", "praetor webhooks list shows the last answers"}},
+	{"praetor_decisions_not_sampled_total", func(v float64, m client.NodeMetrics) bool {
+		return v > 0.01*(v+m["praetor_decisions_remembered_total"])
+	}, Ailment{"praetordecisionsnotlearned", "more than 1 % of the decisions since the start are not remembered, so their outcomes are not learned", "raise --decision-bytes, or shorten the models' reward window"}},
+	{"praetor_decisions_lost_total", func(v float64, m client.NodeMetrics) bool {
+		return v > 20 && v > 0.01*m["praetor_decisions_remembered_total"]
+	}, Ailment{"praetoroutcomestoolate", "many outcomes came when their decisions were forgotten, so models expect less than is true", "lengthen the models' reward window (learningConfig.reward.window)"}},
+	{"praetor_http_panics_total", above(0), Ailment{"praetorerrors", "a request failed by a fault of praetor's", "the log has the place; please report it"}},
+}
+
+// OfNode returns the ailments that a node's metrics show.
+func OfNode(m client.NodeMetrics) []Ailment {
+	found := []Ailment{}
+	for i := range symptoms {
+		s := &symptoms[i]
+		if v, ok := m[s.metric]; ok && s.sick(v, m) {
+			found = append(found, s.Ailment)
+		}
+	}
+	for _, of := range [...]string{"api", "nodes"} {
+		ends, ok := m[`praetor_certificate_expiry_timestamp_seconds{of="`+of+`"}`]
+		if left := time.Until(time.Unix(int64(ends), 0)); ok && left < 14*24*time.Hour {
+			when := fmt.Sprintf("ends in %.0f days", left.Hours()/24)
+			if left < 0 {
+				when = fmt.Sprintf("ended %.0f days ago", -left.Hours()/24)
+			}
+			found = append(found, Ailment{"praetorcertificateexpires", "the " + of + " certificate " + when, "write a new one over its file; if the CA ends then, renew the CA"})
+		}
+	}
+	return found
+}

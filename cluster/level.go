@@ -12,6 +12,9 @@ import (
 // member's build can apply it. From then on no older build can apply the log or restore the
 // state, so the members need not be asked again.
 
+// Level returns the level of the state. No member has an older build.
+func (n *Node) Level() uint8 { return uint8(n.fsm.reached.Load()) }
+
 // checkLevel refuses a command that some member's build does not know.
 func (n *Node) checkLevel(ctx context.Context, command []byte) error {
 	if n.cfg.LevelOf == nil {

@@ -80,9 +80,18 @@ func (c *Core) Stale() bool { return c.Node.Outdated() }
 // AppliedIndex returns the log index up to which everything is visible to reads.
 func (c *Core) AppliedIndex() uint64 { return c.Node.AppliedIndex() }
 
+// levelLead is the level of the builds that know the lead. An older node would wait in vain for an
+// index that has it.
+const levelLead = 10
+
 // Lead returns by how much the indexes that clients see are above the log's. They go on from
 // those of the cluster that a tenant came from, as its clients still send these.
-func (c *Core) Lead() uint64 { return c.Machine.Lead() }
+func (c *Core) Lead() uint64 {
+	if c.Node.Level() < levelLead {
+		return 0
+	}
+	return c.Machine.Lead()
+}
 
 // WaitApplied returns when everything up to the log index is visible, or ctx
 // ends.

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"testing"
+	"unsafe"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 )
@@ -114,5 +115,16 @@ func TestNoGroupsBelowTheLevel(t *testing.T) {
 	s.Record("t", &decision.Outcome{OfferID: "o", CustomerID: "c", Class: decision.Positive, At: int64(start)}, false, start, Level-1)
 	if form := s.Capture().Append(nil); form[0] != version || s.tenants["t"].grouped != 0 {
 		t.Errorf("got the form %x, want one without groups", form)
+	}
+}
+
+func TestGroupsCountForTheTenantsMemory(t *testing.T) {
+	bytes := func(level uint8) int {
+		s := New()
+		s.Record("t", &decision.Outcome{OfferID: "o", CustomerID: "c", Class: decision.Positive, At: int64(start)}, false, start, level)
+		return s.Bytes("t")
+	}
+	if got, want := bytes(Level)-bytes(Level-1), int(unsafe.Sizeof(groupedDay{})); got < want {
+		t.Errorf("the groups of a day count for %d bytes, want at least %d", got, want)
 	}
 }

@@ -118,6 +118,16 @@ type VariantResult struct {
 	DesignEffect float64 `json:"designEffect"`
 	// Excess are outcomes that are not among the samples: their customers answered far more often than others.
 	Excess uint64 `json:"excess,omitempty"`
+	// Value is nil unless a sample of some variant has a conversion value.
+	Value *VariantValue `json:"value,omitempty"`
+}
+
+// VariantValue is what a variant earns, in the tenant's currency.
+type VariantValue struct {
+	Mean   float64 `json:"mean"`   // conversion value of a sample; one without a value counts as 0
+	Uplift float64 `json:"uplift"` // of the means
+	// Anytime bounds the uplift. It is nil for the champion, and where there is nothing to compare.
+	Anytime *Anytime `json:"anytime,omitempty"`
 }
 
 // ShadowResults compare the scores that an experiment's models gave to the same

@@ -6947,6 +6947,15 @@ components:
         designEffect: {type: number, format: double, description: "by how much the variance of the rate is above that of independent outcomes, because customers answered several times; all figures allow for it"}
         excess: {type: integer, format: int64, description: "outcomes that are not among the samples, because their customers answered far more often than others; absent: none"}
         anytime: {$ref: "#/components/schemas/AnytimeComparison"}
+        value: {$ref: "#/components/schemas/VariantValue"}
+    VariantValue:
+      type: object
+      description: "what a variant earns; absent unless a sample of some variant has a conversionValue. anytime bounds this uplift, and is absent for the champion and where there is nothing to compare. autoPromote wants it conclusive and above 0"
+      required: [mean, uplift]
+      properties:
+        mean: {type: number, format: double, description: conversion value of a sample; one without a value counts as 0}
+        uplift: {type: number, format: double, description: of the mean over the champion's}
+        anytime: {$ref: "#/components/schemas/AnytimeComparison"}
     SampleRatio:
       type: object
       description: sample ratio mismatch, of the customers assigned

@@ -457,8 +457,8 @@ func (c *Catalogue) Unassigned(tenantID, id string, hashes []uint64) (fresh []ui
 // negative one, and window is the reward window, after which the decision counts. Without, it
 // counts at once.
 func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, now decision.Time) {
-	t := c.tenants[tenantID]
-	if t == nil || !Labels(o) || o.Provisional || o.Lost() {
+	t, labels, earns := c.tenants[tenantID], Labels(o), c.earns(o)
+	if t == nil || !labels && !earns || o.Provisional || o.Lost() {
 		return
 	}
 	decided, known := o.DecidedAt()
@@ -471,7 +471,12 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 	}
 	for _, x := range t.active {
 		if i, hash := x.placeOf(o); i >= 0 && decided/1000 >= x.from/1000 && x.recount.counts(hash, decided, known, window) { // ids of decisions have their second
-			x.tallies[i].Add(hash, o.Class == decision.Positive, int64(decided), int64(window), int64(now))
+			if labels {
+				x.tallies[i].Add(hash, o.Class == decision.Positive, int64(decided), int64(window), int64(now))
+			}
+			if earns {
+				x.tallies[i].AddValue(hash, o.ConversionValue, int64(decided), int64(window), int64(now))
+			}
 		}
 	}
 }

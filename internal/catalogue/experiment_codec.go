@@ -1,6 +1,7 @@
 package catalogue
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -35,7 +36,8 @@ type experimentDocument struct {
 	Variants   []string      `json:"variants"` // of the tallies
 	Unkept     uint64        `json:"unkept,omitempty"`
 	From       decision.Time `json:"from,omitempty"`
-	Open       []byte        `json:"open,omitempty"` // of the tallies: outcomes that wait
+	Open       []byte        `json:"open,omitempty"`   // of the tallies: outcomes that wait
+	Values     []byte        `json:"values,omitempty"` // of the tallies, if one has conversion values
 
 	RecountedAt decision.Time `json:"recountedAt,omitempty"`
 }
@@ -68,9 +70,16 @@ func (x *experimentRecord) capture() capturedExperiment {
 		TenantID: x.tenantID, Experiment: x.Experiment, Sequence: x.sequence, Revision: x.revision, Crowned: x.crowned,
 		Keys: x.keys, Earlier: x.earlier, Unkept: x.overflow, From: x.from,
 	}
-	var tallies []byte
+	var tallies, values []byte
+	valued := false
 	for _, t := range x.tallies {
 		d.Variants, tallies, d.Open = append(d.Variants, t.variant), t.Append(tallies), t.AppendOpen(d.Open)
+		var has bool
+		values, has = t.AppendValues(values)
+		valued = valued || has
+	}
+	if valued {
+		d.Values = values
 	}
 	var before experiment.CustomersCapture
 	if x.recount != nil {
@@ -149,14 +158,8 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 	for _, variant := range d.Variants {
 		tallies = append(tallies, tally{variant, experiment.ReadTally(r)})
 	}
-	if len(d.Open) > 0 {
-		open := wire.NewReader(string(d.Open))
-		for _, t := range tallies {
-			t.ReadOpen(&open)
-		}
-		if err := open.Close(); err != nil {
-			return fmt.Errorf("experiment %q: %w", d.Experiment.ID, err)
-		}
+	if err := cmp.Or(readEach(tallies, d.Open, tally.ReadOpen), readEach(tallies, d.Values, tally.ReadValues)); err != nil {
+		return fmt.Errorf("experiment %q: %w", d.Experiment.ID, err)
 	}
 	keeps, customers := experiment.ReadKeeps(r), experiment.ReadCustomers(r)
 	var before *experiment.Customers
@@ -199,6 +202,18 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 	}
 	t.experiments[d.Experiment.ID] = x
 	return nil
+}
+
+// readEach reads a part of each tally from a form, unless that is empty.
+func readEach(tallies []tally, form []byte, read func(tally, *wire.Reader)) error {
+	if len(form) == 0 {
+		return nil
+	}
+	r := wire.NewReader(string(form))
+	for _, t := range tallies {
+		read(t, &r)
+	}
+	return r.Close()
 }
 
 // check says what of a split cannot have come from an experiment.

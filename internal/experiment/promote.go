@@ -18,7 +18,8 @@ type PromotionInput struct {
 // promoteAfterDays, and the challenger is better than the champion by a test that
 // allows for looking all the time,
 // by 5 % of the champion's rate or more, with an AUC that is promoteThreshold
-// higher where both are known. Of several the one with the highest rate, of equal
+// higher where both are known. Where the experiment has conversion values, the same test
+// must show that the challenger earns more. Of several the one with the highest rate, of equal
 // ones the first.
 func (d *Definition) Promote(r *Results, s PromotionInput) *VariantResult {
 	if !d.AutoPromote || r.SRM.Warning || d.Status != StatusActive || s.StartedAt == 0 ||
@@ -28,7 +29,7 @@ func (d *Definition) Promote(r *Results, s PromotionInput) *VariantResult {
 	var best *VariantResult
 	for i := range r.Variants {
 		v := &r.Variants[i]
-		if v.Variant == Champion || v.Variant == Holdout || !wins(v) || !d.gains(v.ModelID, s) {
+		if v.Variant == Champion || v.Variant == Holdout || !wins(v) || !earnsMore(v) || !d.gains(v.ModelID, s) {
 			continue
 		}
 		if best == nil || v.Rate > best.Rate {
@@ -42,6 +43,12 @@ func (d *Definition) Promote(r *Results, s PromotionInput) *VariantResult {
 // enough.
 func wins(v *VariantResult) bool {
 	return v.Anytime.Conclusive && v.Uplift > 0 && (v.RelativeUplift == nil || *v.RelativeUplift >= minLift-rounding)
+}
+
+// earnsMore reports whether the variant is shown to earn more, or the experiment has no values. A mean
+// that is only not lower would not do: with a look every few seconds, chance lifts it there at some time.
+func earnsMore(v *VariantResult) bool {
+	return v.Value == nil || v.Value.Anytime != nil && v.Value.Anytime.Conclusive && v.Value.Anytime.Lower > 0
 }
 
 func (d *Definition) gains(modelID string, s PromotionInput) bool {

@@ -29,6 +29,7 @@ type Count struct {
 	designEffect float64 // of Tally; 0 is 1
 	// The dispersions of the numbers of samples and of positive ones, of Tally; 0 is 1.
 	dispersion, positiveDispersion float64
+	earned                         earnings
 }
 
 // effect returns the design effect: the factor between the variance of the rate and
@@ -63,6 +64,7 @@ func (p *Plan) Evaluate(counts []Count) Results {
 	level := alpha / float64(max(len(p.Variants)-2, 1))
 	results := Results{Variants: make([]VariantResult, 0, len(counts)), MixedSplits: p.Mixed}
 	assigned, shares := make([]uint64, len(counts)), make([]float64, len(counts))
+	valued := slices.ContainsFunc(counts, Count.valued)
 	for i, c := range counts {
 		v := &p.Variants[i]
 		assigned[i], shares[i] = c.Assigned, float64(v.stable)
@@ -79,6 +81,11 @@ func (p *Plan) Evaluate(counts []Count) Results {
 		if i == champion { // is equal to itself
 			r.UpliftLower, r.UpliftUpper, r.Anytime = 0, 0, Anytime{PValue: 1}
 		}
+		if valued {
+			if r.Value = c.valueAgainst(base, level); p.Mixed || i == champion {
+				r.Value.Anytime = nil
+			}
+		}
 		results.Variants = append(results.Variants, r)
 	}
 	results.SRM.ChiSquare, results.SRM.PValue = ChiSquare(assigned, shares)
@@ -89,6 +96,9 @@ func (p *Plan) Evaluate(counts []Count) Results {
 			v := &results.Variants[i]
 			if at := slices.IndexFunc(p.Variants, func(of Variant) bool { return of.Name == v.Variant }); at != champion {
 				v.Anytime = either(v.Anytime, complete[at].anytime(complete[champion], level))
+				if v.Value != nil && v.Value.Anytime != nil {
+					*v.Value.Anytime = either(*v.Value.Anytime, *complete[at].valueAgainst(complete[champion], level).Anytime)
+				}
 			}
 		}
 	}
@@ -117,7 +127,7 @@ func (p *Plan) answers(counts []Count) (check SRM) {
 
 // complete returns the counts as if each variant had its share of the samples: what one lacks,
 // compared with the one that has most for its share, is a sample without success. The rates then
-// differ as the numbers of positive samples do, and with their variance.
+// differ as the numbers of positive samples do, and with their variance; the mean values as their sums do.
 func (p *Plan) complete(counts []Count) []Count {
 	most := 0.0 // samples of a bucket
 	for i, c := range counts {
@@ -129,6 +139,7 @@ func (p *Plan) complete(counts []Count) []Count {
 	for i := range counts {
 		c := &counts[i]
 		c.Samples = max(c.Samples, uint64(math.Round(most*float64(p.Variants[i].End-p.Variants[i].First))))
+		c.earned.variance = c.earned.totalVariance
 		if r := rate(*c); r < 1 {
 			c.designEffect = max(c.positiveDispersion, 1) / (1 - r)
 		}

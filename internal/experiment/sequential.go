@@ -37,18 +37,22 @@ func (c Count) anytime(base Count, level float64) Anytime {
 	if c.Samples == 0 || base.Samples == 0 {
 		return Anytime{Lower: -1, Upper: 1, PValue: 1}
 	}
-	d := rate(c) - rate(base)
-	v := c.variance() + base.variance()
 	pooled := (float64(c.Positives+base.Positives) + 2) / (float64(c.Samples+base.Samples) + 4)
-	tau := effectScale * pooled * (1 - pooled)
+	a := mixture(rate(c)-rate(base), c.variance()+base.variance(), effectScale*pooled*(1-pooled), level, min(c.Samples, base.Samples))
+	a.Lower, a.Upper = max(a.Lower, -1), min(a.Upper, 1)
+	return a
+}
+
+// mixture is the test of anytime for any difference d with the variance v. The smaller variant has the samples.
+func mixture(d, v, tau, level float64, samples uint64) Anytime {
 	t2 := tau * tau
 	odds := math.Log((v + t2) / v)
 	half := math.Sqrt(v * (v + t2) / t2 * (odds - 2*math.Log(level)))
 	a := Anytime{
-		Lower: max(d-half, -1), Upper: min(d+half, 1),
+		Lower: d - half, Upper: d + half,
 		PValue: min(1, math.Exp(odds/2-t2*d*d/(2*v*(v+t2)))),
 	}
-	a.Conclusive = a.PValue < level && min(c.Samples, base.Samples) >= MinSamples
+	a.Conclusive = a.PValue < level && samples >= MinSamples
 	return a
 }
 

@@ -24,7 +24,8 @@ type Tally struct {
 	mu      sync.Mutex
 	counted groups
 	open    []openOutcomes // those that wait, by time
-	encoded []byte         // of counted, nil when it was changed since
+	// The binary forms of counted, nil when it was changed since.
+	encoded, encodedValues []byte
 }
 
 // openOutcomes are those that count from a time on, in Unix milliseconds.
@@ -39,11 +40,12 @@ type groups struct {
 	// Sums over the groups of n² and x², of n outcomes and x positive ones.
 	nn, xx uint64
 	by     *[tallyGroups]tallyGroup // nil before the first outcome
+	values *groupValues             // nil before the first conversion value
 }
 
 type tallyGroup struct{ n, x uint32 }
 
-// tallyGroups bounds the memory of a tally, 8 KiB, and the error of the design
+// tallyGroups bounds the memory of a tally, 8 KiB and as much for values, and the error of the design
 // effect, √(2/1024) = 0.044 for independent outcomes.
 const tallyGroups = 1024
 
@@ -60,12 +62,16 @@ const openSteps = 16
 func (t *Tally) Add(customer uint64, positive bool, decided, window, now int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.mature(now)
 	x := uint32(0)
 	if positive {
 		x = 1
 	}
-	to := &t.counted
+	t.groupsOf(decided, window, now).add(int(hash.Mix(customer)%tallyGroups), 1, x)
+}
+
+// groupsOf returns the groups to which a decision is added: those that count, or some that wait.
+func (t *Tally) groupsOf(decided, window, now int64) *groups {
+	t.mature(now)
 	if window > 0 {
 		step := max(window/openSteps, 1000)
 		if until := ((decided+window)/step + 2) * step; until > now {
@@ -73,13 +79,11 @@ func (t *Tally) Add(customer uint64, positive bool, decided, window, now int64) 
 			if !found {
 				t.open = slices.Insert(t.open, i, openOutcomes{until: until})
 			}
-			to = &t.open[i].groups
+			return &t.open[i].groups
 		}
 	}
-	if to == &t.counted {
-		t.encoded = nil
-	}
-	to.add(int(hash.Mix(customer)%tallyGroups), 1, x)
+	t.encoded, t.encodedValues = nil, nil
+	return &t.counted
 }
 
 // mature counts what waited until now.
@@ -87,7 +91,7 @@ func (t *Tally) mature(now int64) {
 	over := 0
 	for over < len(t.open) && t.open[over].until <= now {
 		t.counted.merge(&t.open[over].groups)
-		t.encoded = nil
+		t.encoded, t.encodedValues = nil, nil
 		over++
 	}
 	t.open = slices.Delete(t.open, 0, over)
@@ -118,6 +122,11 @@ func (g *groups) add(i int, n, x uint32) {
 }
 
 func (g *groups) merge(other *groups) {
+	if other.values != nil {
+		for i, v := range other.values {
+			g.addValue(i, v)
+		}
+	}
 	if other.by == nil {
 		return
 	}
@@ -147,7 +156,7 @@ func Counts(now int64, tallies ...*Tally) []Count {
 	for i := range counts {
 		c, g := &counts[i], all[i].limited(most)
 		c.Samples, c.Positives, c.Excess = g.samples, g.positives, all[i].samples-g.samples
-		c.designEffect = g.designEffect()
+		c.designEffect, c.earned = g.designEffect(), g.earnings()
 		c.dispersion, c.positiveDispersion = dispersion(c.Samples, g.nn), dispersion(c.Positives, g.xx)
 		if float64(c.Samples)/c.dispersion > float64(counts[largest].Samples)/counts[largest].dispersion { // by customers
 			largest = i
@@ -166,6 +175,10 @@ func (t *Tally) at(now int64) (g groups, open uint64) {
 	if g = t.counted; g.by != nil {
 		own := *g.by
 		g.by = &own
+	}
+	if g.values != nil {
+		own := *g.values
+		g.values = &own
 	}
 	for i := range t.open {
 		if o := &t.open[i]; o.until > now {
@@ -232,16 +245,20 @@ func (g *groups) limit() uint64 {
 }
 
 // limited returns the groups with those scaled down that have more than most outcomes, so that one
-// customer does not make the rate. Each keeps its own rate. 0 is no limit.
+// customer does not make the rate. Each keeps its own rate and mean value. 0 is no limit.
 func (g *groups) limited(most uint64) (l groups) {
 	if g.samples == 0 || most == 0 {
 		return *g
 	}
 	for i, o := range g.by {
+		share := 1.0
 		if n := uint64(o.n); n > most {
-			o = tallyGroup{uint32(most), uint32((uint64(o.x)*most + n/2) / n)}
+			o, share = tallyGroup{uint32(most), uint32((uint64(o.x)*most + n/2) / n)}, float64(most)/float64(n)
 		}
 		l.add(i, o.n, o.x)
+		if g.values != nil {
+			l.addValue(i, share*g.values[i])
+		}
 	}
 	return l
 }

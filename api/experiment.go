@@ -122,6 +122,31 @@ type VariantResult struct {
 	Value *VariantValue `json:"value,omitempty"`
 }
 
+// Verdict compares a challenger with the champion in a few words. Where the experiment has values, it
+// is "better" or "worse" only if rate and value both show that.
+func (v *VariantResult) Verdict() string {
+	rate := v.Anytime.direction()
+	switch {
+	case v.InsufficientData:
+		return "too few samples"
+	case v.Value == nil || v.Value.Anytime.direction() == rate:
+		return [...]string{"no difference yet", "better", "worse"}[rate]
+	}
+	return [...]string{"rate not decided", "higher rate", "lower rate"}[rate] + ", " +
+		[...]string{"value not decided", "earns more", "earns less"}[v.Value.Anytime.direction()]
+}
+
+// direction is 0 without a conclusion, 1 for more than the champion, 2 for less.
+func (a *Anytime) direction() int {
+	switch {
+	case a == nil || !a.Conclusive:
+		return 0
+	case a.Lower > 0:
+		return 1
+	}
+	return 2
+}
+
 // VariantValue is what a variant earns, in the tenant's currency.
 type VariantValue struct {
 	Mean   float64 `json:"mean"`   // conversion value of a sample; one without a value counts as 0

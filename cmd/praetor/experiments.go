@@ -138,19 +138,15 @@ func (c *experimentsResults) Run(ctx limited, env *environment, engine *client.C
 func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) error {
 	fmt.Fprintf(w, "%s, %s since %s\n\n", x.Key, r.Status, moment(r.StartedAt))
 	rows := make([][]string, len(r.Variants))
+	titles := []string{"VARIANT", "SAMPLES", "POSITIVES", "RATE", "95 %", "UPLIFT", "DIFFERENCE", "VERDICT", "MEAN VALUE", "DIFFERENCE"}
+	columns := len(titles) - 2 // without values
 	for i, v := range r.Variants {
-		verdict := "no difference yet"
+		verdict := v.Verdict()
 		switch {
 		case v.Variant == "__champion__":
 			verdict = "the base"
 		case r.MixedSplits:
 			verdict = "none"
-		case v.InsufficientData:
-			verdict = "too few samples"
-		case v.Anytime.Conclusive && v.Uplift > 0:
-			verdict = "better"
-		case v.Anytime.Conclusive:
-			verdict = "worse"
 		}
 		relative := "–"
 		if v.RelativeUplift != nil {
@@ -160,8 +156,15 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 			v.Variant, strconv.FormatUint(v.Samples, 10), strconv.FormatUint(v.Positives, 10), fmt.Sprintf("%.4f", v.Rate),
 			fmt.Sprintf("%.4f–%.4f", v.CILower, v.CIUpper), relative, fmt.Sprintf("%+.4f to %+.4f", v.Anytime.Lower, v.Anytime.Upper), verdict,
 		}
+		if v.Value != nil {
+			difference := "–"
+			if a := v.Value.Anytime; a != nil {
+				difference = fmt.Sprintf("%+.4f to %+.4f", a.Lower, a.Upper)
+			}
+			rows[i], columns = append(rows[i], fmt.Sprintf("%.4f", v.Value.Mean), difference), len(titles)
+		}
 	}
-	if err := printTable(w, []string{"VARIANT", "SAMPLES", "POSITIVES", "RATE", "95 %", "UPLIFT", "DIFFERENCE", "VERDICT"}, rows); err != nil {
+	if err := printTable(w, titles[:columns], rows); err != nil {
 		return err
 	}
 	open := uint64(0)

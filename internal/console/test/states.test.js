@@ -130,7 +130,7 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
 });
 
 /** A running test of scorecards with these rates in percent; the first is the champion. */
-async function experiment(api, rates, answers) {
+async function experiment(api, rates, answers, values = []) {
   const ids = [];
   for (const name of Object.keys(rates)) {
     const { id } = await api("POST", "v1/algorithm-models", { key: name.toLowerCase(), name, family: "cards", modelType: "scorecard" });
@@ -139,7 +139,7 @@ async function experiment(api, rates, answers) {
   }
   const e = await api("POST", "v1/experiments", { key: "cards", name: "Cards", status: "active", championModelId: ids[0], challengers: ids.slice(1).map((modelId) => ({ modelId, trafficPct: 33.33 })) });
   for (const [k, rate] of Object.values(rates).entries()) {
-    await api("POST", "v1/respond/bulk", { outcomes: await times(answers, (i) => ({ customerId: `c${k}-${i}`, offerId: `offer-${k}`, modelId: ids[k], outcome: i % 100 < rate ? "accept" : "dismiss" })) });
+    await api("POST", "v1/respond/bulk", { outcomes: await times(answers, (i) => ({ customerId: `c${k}-${i}`, offerId: `offer-${k}`, modelId: ids[k], outcome: i % 100 < rate ? "accept" : "dismiss", conversionValue: values[k] })) });
   }
   return { ids, id: e.id };
 }
@@ -150,6 +150,13 @@ state("a harmful challenger next to an equal one needs somebody", async ({ page,
   await says("today", /Bad is worse than the champion/, /same customers answer again/);
   assert.equal(await page.locator(".beyond").count(), 1, "a range beyond the scale has an arrow");
   await says(`tests/${id}`, /Same is not decided/, /yes, worse/);
+});
+
+state("a test has no winner where rate and value disagree", async ({ api, says }) => {
+  const { id } = await experiment(api, { Old: 30, Dear: 12, Cheap: 60 }, 700, [10, 100, 1]);
+  const text = await says(`tests/${id}`, /Dear earns more, but is accepted less/, /earns 12\.00 against the champion's 3\.00/, /Cheap earns less, but is accepted more/, /Value to champion/);
+  assert.doesNotMatch(text, /you may stop|better|worse|Make \w+ the champion/);
+  await says("today", /Dear earns more/);
 });
 
 state("paused models need somebody, and few answers show nothing", async ({ api, says }) => {

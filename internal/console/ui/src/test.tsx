@@ -3,11 +3,11 @@ import { h } from "preact";
 import { useState } from "preact/hooks";
 import { call, refresh, useGet } from "./api";
 import { Interval, Lines, niceMax, Scale } from "./chart";
-import { day, num, pct, points } from "./format";
+import { amount, day, num, pct, points } from "./format";
 import { Promote, Undo } from "./model-actions";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { conclusion, ends, useNames, variantName } from "./verdict";
+import { conclusion, disagreement, ends, useNames, variantName } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
 export const Test = ({ id }: { id: string }) => (/^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id) ? <Optimization id={id} /> : <Experiment id={id} />);
@@ -41,11 +41,12 @@ interface Named { results: any; names: Map<string, string> }
 function Variants({ results, names, champion: now }: Named & { champion?: string }) {
   const counted = results.variants.filter((v: any) => v.samples), trusted = !results.srm.warning && !results.mixedSplits;
   const fewOfChampion = results.variants.some((v: any) => v.variant === "__champion__" && v.insufficientData);
+  const valued = results.variants.some((v: any) => v.value);
   const max = niceMax(Math.max(...counted.map((v: any) => v.ciUpper), 0.01));
   return (
     <Scroll label="Variants">
       <table>
-        <thead><tr><th scope="col">Variant</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Accepted</th><th scope="col" class="chart"><span class="sr">Range</span>{counted.length > 0 && <Scale max={max} />}</th><th scope="col" class="n">Points to champion</th><th scope="col">Decided?</th></tr></thead>
+        <thead><tr><th scope="col">Variant</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Accepted</th><th scope="col" class="chart"><span class="sr">Range</span>{counted.length > 0 && <Scale max={max} />}</th><th scope="col" class="n">Points to champion</th>{valued && <th scope="col" class="n">Value of an answer</th>}{valued && <th scope="col" class="n">Value to champion</th>}<th scope="col">Decided?</th></tr></thead>
         <tbody>{results.variants.map((v: any) => {
           const champion = v.variant === "__champion__", a = v.anytime, name = names.get(v.modelId);
           return (
@@ -55,12 +56,14 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
               <td class="n strong">{v.samples ? pct(v.rate) : "–"}</td>
               <td class="chart">{v.samples > 0 && <Interval value={v.rate} lower={v.ciLower} upper={v.ciUpper} max={max} tone={trusted && a.conclusive && !champion ? (a.lower > 0 ? "more" : "less") : ""} />}<span class="sr">{pct(v.ciLower)} to {pct(v.ciUpper)}</span></td>
               <td class="n">{champion || !v.samples ? "" : a.lower <= -1 && a.upper >= 1 ? "–" : `${points(a.lower)} to ${points(a.upper)}`}</td>
-              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
+              {valued && <td class="n strong">{v.samples ? amount(v.value.mean) : "–"}</td>}
+              {valued && <td class="n">{v.value.anytime && [v.value.anytime.lower, v.value.anytime.upper].map((end) => (end > 0 ? "+" : "") + amount(end)).join(" to ")}</td>}
+              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
             </tr>
           );
         })}</tbody>
       </table>
-      <p class="quiet">If your application ranks offers by value, a variant with fewer yeses may earn more. Compare what they earn before you decide.</p>
+      {!valued && <p class="quiet">If your application ranks offers by value, a variant with fewer yeses may earn more. Send a conversionValue with each yes to compare that.</p>}
       {results.countedSince && <p class="quiet">Counted since {day(results.countedSince)}, when the split was changed.</p>}
       {results.variants.some((v: any) => v.open > 0) && <p class="quiet">Open answers count when the reward windows of their decisions are over: until then nobody knows who will not answer.</p>}
     </Scroll>

@@ -1,7 +1,7 @@
 // What a test has shown, in a sentence. It follows the interval that holds however often somebody
 // looks, so a verdict does not flicker and may be acted on at any time.
 import { useGet } from "./api";
-import { days, list, num, pct, plural, points, signed } from "./format";
+import { amount, days, list, num, pct, plural, points, signed } from "./format";
 import { liftRange, sure } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
@@ -16,7 +16,19 @@ export function useNames(family?: string | null): Map<string, string> {
   return new Map((family ? [data] : data ?? []).flatMap((f: any) => f?.members ?? []).map((m: any) => [m.modelId, m.name]));
 }
 
-const yesesOnly = " This counts yeses, not what they are worth.";
+/** 1 where a comparison shows more than the champion, −1 where less, else 0. */
+const direction = (anytime: any): number => (anytime?.conclusive ? Math.sign(anytime.lower) : 0);
+
+/** The direction of a variant's rate. Where the test has values, they must show the same. */
+const agreed = (v: any): number => (!v.value || direction(v.value.anytime) === direction(v.anytime) ? direction(v.anytime) : 0);
+
+/** What rate and value show if that is not the same, else nothing. */
+export function disagreement(v: any): string {
+  const rate = direction(v.anytime), value = direction(v.value?.anytime);
+  if (!v.value || rate === value) return "";
+  const accepted = `is accepted ${rate > 0 ? "more" : "less"}`, earns = `earns ${value > 0 ? "more" : "less"}`;
+  return !value ? `${accepted}; what it earns is not decided` : rate ? `${earns}, but ${accepted}` : `${earns}; its rate is not decided`;
+}
 
 export function conclusion(e: any, r: any, names: Map<string, string>): Conclusion {
   const over = e.status === "completed" || e.status === "archived", stop = over ? "" : ", and you may stop";
@@ -28,16 +40,28 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (r.mixedSplits) return { answer: "This test cannot be trusted", text: "It has counted over several splits. Start a new test with “praetor experiments create”.", decided: false, broken: !over };
   const name = (v: any): string => names.get(v.modelId) ?? v.variant;
   const are = (vs: any[]): string => `${list(vs.map(name))} ${vs.length > 1 ? "are" : "is"}`;
-  const [won, ...also] = challengers.filter((v: any) => v.anytime.conclusive && v.anytime.lower > 0).sort((a: any, b: any) => b.rate - a.rate);
-  const lost = challengers.filter((v: any) => v.anytime.conclusive && v.anytime.upper < 0);
+  const [won, ...also] = challengers.filter((v: any) => agreed(v) > 0).sort((a: any, b: any) => b.rate - a.rate);
+  const lost = challengers.filter((v: any) => agreed(v) < 0);
+  const mixed = challengers.filter(disagreement).sort((a: any, b: any) => b.value.mean - a.value.mean);
+  const earned = (vs: any[]): string => (champion?.value ? ` An answer earns ${list(vs.map((v) => amount(v.value.mean)))} against the champion's ${amount(champion.value.mean)}.` : "");
+  const yesesOnly = champion?.value ? "" : " This counts yeses, not what they are worth.";
+  const others = (vs: any[]): string => vs.map((v) => ` ${name(v)} ${disagreement(v)}.`).join("") + (lost.length ? ` ${are(lost)} worse than the champion.` : "");
   if (won) {
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
-      text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.` +
-        (also.length ? ` ${are(also)} better than the champion too; the test does not say which of them is best.` : "") + (lost.length ? ` ${are(lost)} worse than the champion.` : "") + yesesOnly,
+      text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.` + earned([won]) +
+        (also.length ? ` ${are(also)} better than the champion too; the test does not say which of them is best.` : "") + others(mixed) + yesesOnly,
     };
   }
-  if (lost.length && lost.length === challengers.length) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + yesesOnly, decided: true, winner: champion };
+  if (mixed.length) {
+    const [v, ...rest] = mixed, shown = direction(v.value.anytime);
+    return {
+      answer: `${name(v)} ${disagreement(v)}`, decided: shown !== 0 && direction(v.anytime) !== 0,
+      harmful: lost.length > 0 || mixed.some((m: any) => (direction(m.value.anytime) || direction(m.anytime)) < 0),
+      text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? " Decide by what matters to you." : " Let it run if the value matters to you."),
+    };
+  }
+  if (lost.length && lost.length === challengers.length) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + earned(lost) + yesesOnly, decided: true, winner: champion };
   if (lost.length) {
     return {
       answer: `${are(lost)} worse than the champion`, decided: false, harmful: true,

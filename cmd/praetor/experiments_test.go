@@ -1,0 +1,27 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/praetor-engine/praetor/api"
+)
+
+func TestResultsNameRateAndValueWhereTheyDisagree(t *testing.T) {
+	more, less := api.Anytime{Lower: 1, Upper: 2, Conclusive: true}, api.Anytime{Lower: -2, Upper: -1, Conclusive: true}
+	for want, c := range map[string]struct{ rate, value api.Anytime }{
+		"better":                         {more, more},
+		"worse":                          {less, less},
+		"lower rate, earns more":         {less, more},
+		"higher rate, earns less":        {more, less},
+		"higher rate, value not decided": {rate: more},
+		"rate not decided, earns less":   {value: less},
+	} {
+		var out strings.Builder
+		v := api.VariantResult{Variant: "next", Anytime: c.rate, Value: &api.VariantValue{Mean: 7.74, Anytime: &c.value}}
+		err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Variants: []api.VariantResult{v}})
+		if got := strings.Join(strings.Fields(out.String()), " "); err != nil || !strings.Contains(got, want+" 7.7400") {
+			t.Errorf("got %q, %v, want the verdict %q and the mean", got, err, want)
+		}
+	}
+}

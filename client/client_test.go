@@ -520,6 +520,20 @@ func TestRequests(t *testing.T) {
 			check: func(t *testing.T, got any) { equal(t, string(got.(api.Model).ModelState), `{"arms":{}}`) },
 		},
 		{
+			name: "export without versions", answer: answer{status: 200, body: `{}`},
+			call: func(c *Client) (any, error) {
+				return c.Models.Export(ctx, "model_1", api.FormatPraetor, OnlyVersion(0))
+			},
+			method: "GET", uri: "/api/v1/algorithm-models/model_1/export?format=praetor&versions=0",
+		},
+		{
+			name: "export of a version", answer: answer{status: 200, body: `{}`},
+			call: func(c *Client) (any, error) {
+				return c.Models.Export(ctx, "model_1", api.FormatPraetor, OnlyVersion(7))
+			},
+			method: "GET", uri: "/api/v1/algorithm-models/model_1/export?format=praetor&version=7",
+		},
+		{
 			name: "update model", answer: answer{status: 200, body: modelJSON},
 			call: func(c *Client) (any, error) {
 				return c.Models.Update(ctx, "model_1", map[string]any{"status": "paused"})

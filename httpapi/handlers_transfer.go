@@ -1,10 +1,12 @@
 package httpapi
 
 import (
+	"math"
 	"time"
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/registry"
 	"github.com/praetor-engine/praetor/internal/engine/training"
@@ -27,13 +29,34 @@ func (s *Server) exportModel(rq *request) error {
 	if format == "" {
 		format = string(registry.FormatPraetor)
 	}
-	x, err := s.engine.Registry.ExportModel(rq.ctx, rq.tenant(), rq.about, registry.Format(format))
+	o, err := rq.exportOptions(registry.Format(format))
 	if err != nil {
 		return err
 	}
-	rq.contentType = x.MediaType
-	rq.out = append(rq.out, x.Body...)
+	x, err := s.engine.Registry.ExportModel(rq.ctx, rq.tenant(), rq.about, registry.Format(format), o)
+	if err != nil {
+		return err
+	}
+	rq.contentType, rq.out = x.MediaType, x.Body
 	return nil
+}
+
+// exportOptions reads which versions an export has.
+func (rq *request) exportOptions(format registry.Format) (o registry.ExportOptions, err error) {
+	newest, err := rq.queryWhole("versions", catalogue.MaxVersions, 0, catalogue.MaxVersions)
+	if err != nil {
+		return o, err
+	}
+	version, err := rq.queryWhole("version", 0, 1, math.MaxInt)
+	switch {
+	case err != nil:
+		return o, err
+	case version != 0 && rq.query.Has("versions"):
+		return o, decision.Invalid("version", "cannot be given together with versions")
+	case version != 0 && format != registry.FormatPraetor:
+		return o, decision.Invalid("version", "is for the format %s; the others have what scores now", registry.FormatPraetor)
+	}
+	return registry.ExportOptions{Newest: &newest, Version: uint64(version), Reserve: rq.reserve}, nil
 }
 
 // modelPredictors answers with what the history says of a model's inputs.

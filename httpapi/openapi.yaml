@@ -391,9 +391,14 @@ paths:
       description: |
         praetor has everything, with all versions and their states; a version that cannot be restored here has none. The other formats
         have what scores. Secrets of the configuration are not in any.
+
+        Each version has a whole state. An export that is larger than the node's memory for answers (an eighth of `--max-memory`, at least 64 MiB)
+        is refused with 413, and the message says how many versions fit. An import takes at most 64 MiB.
       parameters:
         - {$ref: "#/components/parameters/ModelID"}
         - {name: format, in: query, description: "lightgbm_text and lightgbm_json: of gradient_boosted, in the form the trees were given in; pmml: of scorecard and logistic_regression", schema: {type: string, enum: [praetor, lightgbm_text, lightgbm_json, pmml], default: praetor}}
+        - {name: versions, in: query, description: "of praetor: only so many versions, the newest; 0 is none. What the model has learned up to now is always there", schema: {type: integer, minimum: 0, maximum: 500}}
+        - {name: version, in: query, description: "of praetor: only this version; not together with versions", schema: {type: integer, format: int64, minimum: 1}}
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
         - {$ref: "#/components/parameters/MinIndex"}
@@ -414,6 +419,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/PayloadTooLarge"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/RateLimited"}
         "500": {$ref: "#/components/responses/Internal"}

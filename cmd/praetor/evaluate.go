@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/praetor-engine/praetor/api"
+	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/registry"
 	"github.com/praetor-engine/praetor/internal/evaluate"
@@ -105,7 +106,7 @@ func (c *evaluateCommand) policy(ctx context.Context) (registry.Offline, error) 
 	if err != nil {
 		return registry.Offline{}, err
 	}
-	export, err := node.Models.Export(ctx, m.ID, api.FormatPraetor)
+	export, err := node.Models.Export(ctx, m.ID, api.FormatPraetor, client.OnlyVersion(version))
 	if err != nil {
 		return registry.Offline{}, err
 	}

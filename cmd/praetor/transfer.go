@@ -15,10 +15,11 @@ import (
 type modelsExport struct {
 	modelArgument `embed:""`
 	Format        string `enum:"praetor,lightgbm_text,lightgbm_json,pmml" default:"praetor" help:"praetor (everything, versions included), lightgbm_text, lightgbm_json or pmml (${default})."`
+	Versions      int    `default:"500" placeholder:"N" help:"Only the newest N versions; 0: only what the model has learned up to now (${default}, which is all)."`
 }
 
 func (c *modelsExport) Run(ctx limited, env *environment, engine *client.Client, m *api.Model) error {
-	document, err := engine.Models.Export(ctx, m.ID, c.Format)
+	document, err := engine.Models.Export(ctx, m.ID, c.Format, client.NewestVersions(c.Versions))
 	if err != nil {
 		return err
 	}

@@ -156,7 +156,7 @@ func auditCases(t *testing.T, n *node) []auditCase {
 		{"promotion of another", stand(decision.RegistryChampion, &other, registry.Transition{Actor: "ann"}), "t1", "transition", "algorithmModel",
 			`{"registryStatus":"challenger"}`, `{"registryStatus":"champion"}`, "ann", 2},
 		{"import", func(w core.Write) (string, error) {
-			x, err := n.Registry.ExportModel(n.ctx, "t1", model, registry.FormatPraetor)
+			x, err := n.Registry.ExportModel(n.ctx, "t1", model, registry.FormatPraetor, registry.ExportOptions{})
 			if err != nil {
 				return "", err
 			}

@@ -141,7 +141,7 @@ func TestExportedTreesKnowTheirInputs(t *testing.T) {
 	m := n.model("m", decision.GradientBoosted, "predictors", `["x",{"field":"offer.id","selected":false}]`)
 	n.record(mixed(300)...)
 	n.train(m.ID)
-	d, err := n.Registry.ExportModel(n.ctx, n.tenant, m.ID, registry.FormatLightGBMText)
+	d, err := n.Registry.ExportModel(n.ctx, n.tenant, m.ID, registry.FormatLightGBMText, registry.ExportOptions{})
 	if err != nil || !strings.Contains(string(d.Body), "feature_names=x\n") {
 		t.Fatalf("ExportModel() = %.300s, %v, want x among the names", d.Body, err)
 	}

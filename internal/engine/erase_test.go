@@ -123,7 +123,7 @@ func TestATrainingRemovesAnErasedCategory(t *testing.T) {
 	only.Attributes = decision.Row{{Name: "employer", Kind: decision.Text, Text: "one-of-a-kind"}}
 	n.record(append(mixed(300), only)...)
 	exported := func() bool {
-		d, err := n.Registry.ExportModel(n.ctx, n.tenant, m.ID, registry.FormatPraetor)
+		d, err := n.Registry.ExportModel(n.ctx, n.tenant, m.ID, registry.FormatPraetor, registry.ExportOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

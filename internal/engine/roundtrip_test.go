@@ -68,7 +68,7 @@ func TestRoundTrips(t *testing.T) {
 		}
 		for _, format := range []registry.Format{registry.FormatPraetor, registry.FormatLightGBMText, registry.FormatLightGBMJSON, registry.FormatPMML} {
 			t.Run(s.name+"/"+string(format), func(t *testing.T) {
-				d, err := from.Registry.ExportModel(from.ctx, from.tenant, m.ID, format)
+				d, err := from.Registry.ExportModel(from.ctx, from.tenant, m.ID, format, registry.ExportOptions{})
 				supported := format == registry.FormatPraetor
 				for _, f := range s.formats {
 					supported = supported || f == format

@@ -16,7 +16,7 @@ import (
 // export returns a model in praetor's own format.
 func (n *node) export(id string) (registry.Document, registry.Export) {
 	n.t.Helper()
-	d, err := n.Registry.ExportModel(n.ctx, n.tenant, id, registry.FormatPraetor)
+	d, err := n.Registry.ExportModel(n.ctx, n.tenant, id, registry.FormatPraetor, registry.ExportOptions{})
 	if err != nil {
 		n.t.Fatalf("ExportModel() = %v", err)
 	}
@@ -163,7 +163,7 @@ func TestImportLightGBM(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: ImportModel() = %v", format, err)
 		}
-		d, err := n.Registry.ExportModel(n.ctx, "t1", m.ID, format)
+		d, err := n.Registry.ExportModel(n.ctx, "t1", m.ID, format, registry.ExportOptions{})
 		if err != nil {
 			t.Fatalf("%s: ExportModel() = %v", format, err)
 		}
@@ -171,7 +171,7 @@ func TestImportLightGBM(t *testing.T) {
 			t.Errorf("the text changed on its way")
 		}
 		for other := range models {
-			if _, err := n.Registry.ExportModel(n.ctx, "t1", m.ID, other); (err == nil) != (other == format) {
+			if _, err := n.Registry.ExportModel(n.ctx, "t1", m.ID, other, registry.ExportOptions{}); (err == nil) != (other == format) {
 				t.Errorf("%s: ExportModel(%s) = %v", format, other, err)
 			}
 		}

@@ -57,7 +57,7 @@ type ExportedVersion struct {
 // Document is a model as it leaves the engine.
 type Document struct {
 	MediaType string
-	Body      []byte
+	Body      []byte // the caller may change it
 }
 
 // The media types of documents.
@@ -68,18 +68,14 @@ const (
 )
 
 // ExportModel returns a model in a format.
-func (s *Registry) ExportModel(ctx context.Context, tenant, id string, format Format) (Document, error) {
+func (s *Registry) ExportModel(ctx context.Context, tenant, id string, format Format, o ExportOptions) (Document, error) {
 	mr, err := s.Machine.Directory.Find(tenant, id)
 	if err != nil {
 		return Document{}, err
 	}
 	switch format {
 	case FormatPraetor:
-		x, err := s.export(ctx, mr)
-		if err != nil {
-			return Document{}, err
-		}
-		body, err := json.Marshal(x)
+		body, err := s.export(ctx, mr, o)
 		return Document{mediaJSON, body}, err
 	case FormatLightGBMText, FormatLightGBMJSON:
 		state, err := mr.Actor.StateJSON(ctx)
@@ -121,51 +117,11 @@ func exportLightGBM(rec *catalogue.ModelRecord, state json.RawMessage, format Fo
 	case isText && format == FormatLightGBMText:
 		return Document{mediaText, []byte(text)}, nil
 	case !isText && format == FormatLightGBMJSON:
-		return Document{mediaJSON, state}, nil
+		return Document{mediaJSON, slices.Clone(state)}, nil
 	case isText:
 		return Document{}, decision.Invalid("format", "must be %s: the trees are stored as LightGBM's text", FormatLightGBMText)
 	}
 	return Document{}, decision.Invalid("format", "must be %s: the trees are stored as LightGBM's JSON dump", FormatLightGBMJSON)
-}
-
-// export returns a model with everything it has.
-func (s *Registry) export(ctx context.Context, mr *machine.Model) (out Export, err error) {
-	rec := mr.Record()
-	out = Export{Format: FormatPraetor, FormatVersion: exportVersion, Model: modelconfig.Shown(&rec.Model), Versions: []ExportedVersion{}}
-	if out.ModelState, err = mr.Actor.StateJSON(ctx); err != nil {
-		return Export{}, err
-	}
-	for _, v := range slices.Backward(rec.Versions) {
-		state, err := s.versionState(mr, rec, v.Version)
-		if err != nil {
-			return Export{}, err
-		}
-		out.Versions = append(out.Versions, ExportedVersion{v, state})
-	}
-	return out, nil
-}
-
-// versionState reads the state of a version in the API's shape. A version
-// without one, or with one that the present configuration cannot go on from,
-// has null: it cannot be restored here either.
-func (s *Registry) versionState(mr *machine.Model, rec *catalogue.ModelRecord, version uint64) (json.RawMessage, error) {
-	state, err := s.Machine.History.State(mr.Ordinal, mr.ID, version)
-	if decision.KindOf(err) == decision.KindNotFound {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	spec, err := modelconfig.SpecOf(&rec.Model)
-	if err != nil {
-		return nil, err
-	}
-	t, _ := types.Of(rec.ModelType)
-	learner, err := t.Load(spec, string(state))
-	if err != nil {
-		return nil, nil
-	}
-	return learner.StateJSON()
 }
 
 // Import is a model to be brought in.

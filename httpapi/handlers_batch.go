@@ -49,7 +49,7 @@ func (s *Server) scoreRows(rq *request, batch *scoring.Batch, refusal error) err
 		return err
 	}
 	// A model's endpoint may be slow with every row: what it has not scored by
-	// then has the fallback.
+	// then has the fallback. The batch of another model ends then.
 	ctx, cancel := context.WithTimeout(rq.ctx, s.cfg.WriteTimeout)
 	defer cancel()
 	rq.ctx = ctx
@@ -87,6 +87,9 @@ func (rq *request) batchRows(batch *scoring.Batch, refusal error) (count int, _ 
 	now := rq.server.now()
 	for rq.nextItem(maxBatchRows) {
 		rq.batchRow()
+		if refusal == nil && count > 0 {
+			refusal = rq.checkBatchTime(count)
+		}
 		if refusal == nil && !rq.failed {
 			if count > 0 {
 				rq.results = append(rq.results, ',')
@@ -103,6 +106,16 @@ func (rq *request) batchRows(batch *scoring.Batch, refusal error) (count int, _ 
 		rq.wrongf("must have 1 to %d items, got 0", maxBatchRows)
 	}
 	return count, refusal
+}
+
+// checkBatchTime ends a batch whose time is over, after so many rows. Nothing else would: the
+// server does not notice that a client has left.
+func (rq *request) checkBatchTime(scored int) error {
+	if rq.ctx.Err() != context.DeadlineExceeded || rq.score.answer.Model.ModelType == decision.ExternalEndpoint {
+		return nil
+	}
+	return decision.Errorf(decision.KindTooLarge, "only %d rows of the batch were scored in %v; send fewer at a time, or stream them as %s",
+		scored, rq.server.cfg.WriteTimeout, mediaNDJSON)
 }
 
 // reserveResults counts the results of a batch while they grow. It counts their buffer, which

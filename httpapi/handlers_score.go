@@ -130,7 +130,7 @@ func (s *Server) rank(rq *request) (err error) {
 		}
 		req.MaxExplained = 0
 	}
-	return rq.inTurn(s.answerRanking)
+	return rq.inTurn(s.turns, s.answerRanking)
 }
 
 // fewExplained is how many offers are explained without a turn. Each explanation is as large

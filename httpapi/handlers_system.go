@@ -68,7 +68,7 @@ func (s *Server) exposition(rq *request) error {
 	if s.cfg.MetricsAddr != "" {
 		return decision.Errorf(decision.KindNotFound, "this node has its metrics at another address, see --metrics-listen")
 	}
-	return rq.inTurn(s.answerMetrics)
+	return rq.inTurn(s.turns, s.answerMetrics)
 }
 
 func (s *Server) answerMetrics(rq *request) error {

@@ -11,18 +11,18 @@ func TestAnExportStopsAtItsBound(t *testing.T) {
 	a := startAPI(t)
 	a.create(`{"key":"m","name":"m","modelType":"logistic_regression","modelState":{"weights":{` + numbered(400, `"%0240d":1`) + `}}}`)
 	a.must(200, post, model+"/reset-learning", a.editor, "")
-	for range 60 {
+	for range 30 {
 		a.must(200, post, model+"/restore", a.editor, `{"version":1}`)
 	}
 	whole := allocatedBy(func() { a.testServer.do(get, model+"/export", a.editor, "") })
 	a.answers.most = 450 << 10 // four states
 	var r *reply
 	took := allocatedBy(func() { r = a.testServer.do(get, model+"/export", a.editor, "") })
-	if r.status != 413 || !strings.Contains(string(r.body), "versions=3") || took > whole/10 {
-		t.Errorf("got %d %s after %d KB, want 413 that names versions=3 after at most %d KB", r.status, r.body, took>>10, whole/10>>10)
+	if r.status != 413 || !strings.Contains(string(r.body), "versions=3") || took > whole/5 {
+		t.Errorf("got %d %s after %d KB, want 413 that names versions=3 after at most %d KB", r.status, r.body, took>>10, whole/5>>10)
 	}
 	for i, c := range []struct{ query, want string }{
-		{"versions=3", "[{62} {61} {60}]"}, {"versions=0", "[]"}, {"version=1", "[{1}]"},
+		{"versions=3", "[{32} {31} {30}]"}, {"versions=0", "[]"}, {"version=1", "[{1}]"},
 	} {
 		var x struct{ Versions []struct{ Version int } }
 		r := a.must(200, get, model+"/export?"+c.query, a.editor, "")
@@ -31,12 +31,92 @@ func TestAnExportStopsAtItsBound(t *testing.T) {
 		}
 		a.must(201, post, "/api/v1/algorithm-models/import", a.admin, fmt.Sprintf(`{"format":"praetor","key":"copy%d","model":%s}`, i, r.body))
 	}
-	a.must(404, get, model+"/export?version=63", a.editor, "")
+	a.must(404, get, model+"/export?version=33", a.editor, "")
 	a.must(400, get, model+"/export?versions=-1", a.editor, "")
 	a.must(400, get, model+"/export?versions=1&version=1", a.editor, "")
 	a.must(400, get, model+"/export?version=1&format=pmml", a.editor, "")
 	a.answers.most = 80 << 10
 	if r := a.must(413, get, model+"/export", a.editor, ""); strings.Contains(string(r.body), "versions=") {
 		t.Errorf("got %s, want no advice about versions: the state alone is too large", r.body)
+	}
+}
+
+func TestLargeStatesTakeTurns(t *testing.T) {
+	const models = "/api/v1/algorithm-models"
+	a := startAPI(t)
+	a.create(`{"key":"m","name":"m","modelType":"logistic_regression"}`)
+	state := `"modelState":{"weights":{` + numbered(2000, `"%d":1`) + `}}`
+	large := []struct{ method, path, body string }{
+		{post, models, `{"key":"a","name":"a","modelType":"logistic_regression",` + state + `}`},
+		{put, models + "/m", `{` + state + `}`},
+		{post, models + "/import", importOf("logistic_regression", state)},
+		{get, models + "/m/export", ""},
+		{get, models + "/m?include=modelState", ""},
+	}
+	a.stateTurns.node <- struct{}{}
+	status := make(chan int, len(large))
+	for _, c := range large {
+		go func() { status <- a.testServer.do(c.method, c.path, a.admin, c.body).status }()
+	}
+	waitFor(t, func() bool {
+		a.stateTurns.mu.Lock()
+		defer a.stateTurns.mu.Unlock()
+		n := len(status)
+		for _, q := range a.stateTurns.tenants {
+			n += q.requests
+		}
+		return n == len(large)
+	})
+	// Those that wait hold up no other read, and no small write.
+	a.must(200, get, models+"/m", a.viewer, "")
+	a.must(200, put, models+"/m", a.editor, `{"status":"paused"}`)
+	if len(status) > 0 {
+		t.Errorf("%d requests were answered without a turn", len(status))
+	}
+	<-a.stateTurns.node
+	for range large {
+		if got := <-status; got >= 300 {
+			t.Errorf("in its turn: got %d, want success", got)
+		}
+	}
+}
+
+// importOf returns the import of a model at version 500 with further members.
+func importOf(modelType, members string) string {
+	return `{"format":"praetor","formatVersion":1,"model":{"key":"x","name":"x","modelType":"` + modelType + `","status":"draft","version":500},` + members + `}`
+}
+
+func TestAStateIsRefusedByWhatReadingItCosts(t *testing.T) {
+	const models = "/api/v1/algorithm-models"
+	a := startAPI(t)
+	a.create(`{"key":"m","name":"m","modelType":"online_learner"}`)
+	state := `"modelState":{"weights":{` + numbered(50_000, `"%d":1`) + `}}`
+	a.engine.Registry.StateMemory = 16 << 20
+	for _, c := range []struct{ method, path, body string }{
+		{post, models, `{"key":"a","name":"a","modelType":"online_learner",` + state + `}`},
+		{put, models + "/m", `{` + state + `}`},
+		{post, models + "/import", importOf("logistic_regression", state)},
+		{post, models + "/import", importOf("online_learner", `"versions":[{"version":1,"reason":"train","modelType":"online_learner",`+state+`}]`)},
+	} {
+		var r *reply
+		took := allocatedBy(func() { r = a.testServer.do(c.method, c.path, a.admin, c.body) })
+		if r.status != 413 || !strings.Contains(string(r.body), "--max-memory") || took > 16<<20 {
+			t.Errorf("%s %s: got %d %.150s after %d MB, want 413 after at most 16 MB", c.method, c.path, r.status, r.body, took>>20)
+		}
+	}
+}
+
+func TestABatchEndsWhenItsTimeIsOver(t *testing.T) {
+	a := startAPI(t, allowLocal)
+	own := a.create(`{"key":"m","name":"m","modelType":"thompson_bandit"}`)
+	external := a.create(externalModel(startScoringSystem(t).URL + "/score"))
+	a.cfg.WriteTimeout = 0 // for the handler alone: the connection has its time already
+	r := a.must(413, post, "/api/v1/algorithm-models/"+own+"/score-batch", a.viewer, `{"rows":[{},{},{}]}`)
+	if !strings.Contains(string(r.body), "application/x-ndjson") {
+		t.Errorf("got %s, want the advice to stream", r.body)
+	}
+	r = a.must(200, post, "/api/v1/algorithm-models/"+external+"/score-batch", a.viewer, `{"rows":[{},{},{}]}`)
+	if got := strings.Count(string(r.body), `"score":0.4`); got != 3 {
+		t.Errorf("got %s, want the fallback for 3 rows", r.body)
 	}
 }

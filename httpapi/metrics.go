@@ -42,6 +42,7 @@ const (
 
 	rejectAnswer = "answer_memory"
 	rejectBusy   = "reads_busy"
+	rejectStates = "states_busy"
 )
 
 // durationBuckets span a score on a warm node (tens of microseconds) to a

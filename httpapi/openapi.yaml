@@ -1593,7 +1593,7 @@ paths:
       x-role: service or viewer
       summary: Score many customers
       description: |
-        A JSON body holds up to 10 000 rows and 8 MiB, and its answer up to 64 MiB (413 beyond that). As `application/x-ndjson` rows and results are streamed, one line for each line, without a bound on their number: read the answer while sending. A line that is not valid, or of more than 1 MiB, gets an error object in its place.
+        A JSON body holds up to 10 000 rows and 8 MiB, and its answer up to 64 MiB (413 beyond that). A batch that is not scored after 30 seconds is 413 too; an external_endpoint gives its fallback for the rest. As `application/x-ndjson` rows and results are streamed, one line for each line, without a bound on their number: read the answer while sending. A line that is not valid, or of more than 1 MiB, gets an error object in its place.
 
         The scores do not count in the model's monitoring, unless `served=true` says that customers are served by them.
       parameters:
@@ -4535,7 +4535,8 @@ components:
         `tenant_memory`, the tenant with its sandboxes has reached its quota of memory, and must delete or reset models;
         `tenant_share`, it sends outcomes faster than its share of the log takes them;
         `body_memory` and `answer_memory`, the memory for large requests or for large answers is in use;
-        `reads_busy`, a read waited 30 seconds for its turn.
+        `reads_busy`, a read waited 30 seconds for its turn;
+        `states_busy`, a request that sends or reads the state of a model did so.
       headers:
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
       content:

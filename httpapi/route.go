@@ -39,6 +39,9 @@ type route struct {
 	// waits: a read that waits for other nodes, or in a queue of its own. It takes no turn,
 	// as it would hold up the others while it does nothing.
 	waits bool
+	// hasState says whether a request may bring or ask for a large state of a model. It then waits for
+	// one of the few turns for states, and for no other. nil: never.
+	hasState func(*request) bool
 
 	v2           bool // has the envelope of the second version
 	ofrep        bool // has that of the OpenFeature Remote Evaluation Protocol

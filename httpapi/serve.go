@@ -84,10 +84,13 @@ func (rq *request) run(ctx *fasthttp.RequestCtx) (panicked bool, err error) {
 	if err := rq.admit(ctx); err != nil {
 		return false, err
 	}
-	if rq.route.takesTurns() {
-		err = rq.inTurn(rq.route.handle)
-	} else {
-		err = rq.route.handle(rq)
+	switch rt := rq.route; {
+	case rt.hasState != nil && rt.hasState(rq):
+		err = rq.inTurn(rq.server.stateTurns, rt.handle)
+	case rt.takesTurns():
+		err = rq.inTurn(rq.server.turns, rt.handle)
+	default:
+		err = rt.handle(rq)
 	}
 	if err != nil {
 		return false, err

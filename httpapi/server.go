@@ -53,6 +53,7 @@ type Server struct {
 	load         *load
 	bodies       *bodyBudget
 	answers      *bodyBudget
+	stateTurns   *turns
 	turns        *turns
 	tls          *tls.Config         // nil: none
 	certificates *certificate.Source // nil: none
@@ -126,7 +127,7 @@ func newServer(cfg Config, g gate, log zerolog.Logger, reg *prometheus.Registry)
 	}
 	s := &Server{
 		cfg: cfg, log: log, gatherer: reg, metrics: m, load: newLoad(m.seconds), bodies: bodies, now: time.Now,
-		answers: answers, turns: newTurns(cfg.BodyMemory),
+		answers: answers, turns: newReadTurns(cfg.BodyMemory), stateTurns: newStateTurns(cfg.BodyMemory),
 		limiters: make(map[Class]*limiter), drained: make(chan struct{}),
 		streams: newEventStreams(cfg.MaxEventStreams), recheck: time.Second,
 		strangers: log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),

@@ -10,13 +10,18 @@ import (
 const (
 	tenantTurns = 4        // reads of one tenant at a time
 	turnMemory  = 16 << 20 // a node has one turn for so many bytes of Config.BodyMemory
+	// stateTurnMemory is the same for requests with a model's state, which take up to a hundred
+	// times the bytes of their body.
+	stateTurnMemory = 256 << 20
 )
 
-// turns bounds the reads that are worked on at a time: what a read takes before it has an answer
+// turns bounds the requests that are worked on at a time: what one takes before it has an answer
 // is not known. The others wait in the order of their arrival. A tenant waits for a turn of its own
-// first, so it never has more than tenantTurns in the queue of the node.
+// first, so it never has more than perTenant in the queue of the node.
 type turns struct {
-	node chan struct{}
+	node      chan struct{}
+	perTenant int
+	busy      *decision.Error // for a request that waited too long
 
 	mu      sync.Mutex
 	tenants map[uint64]*tenantQueue // by sender.tenant
@@ -27,8 +32,22 @@ type tenantQueue struct {
 	requests int // that work or wait
 }
 
-func newTurns(memory int64) *turns {
-	return &turns{node: make(chan struct{}, max(2*tenantTurns, memory/turnMemory)), tenants: map[uint64]*tenantQueue{}}
+func newTurns(node int64, perTenant int, reason, others string) *turns {
+	return &turns{
+		node: make(chan struct{}, node), perTenant: perTenant, tenants: map[uint64]*tenantQueue{},
+		busy: &decision.Error{
+			Kind: decision.KindUnavailable, Reason: reason,
+			Msg: "the request waited too long behind " + others + "; send fewer at a time",
+		},
+	}
+}
+
+func newReadTurns(memory int64) *turns {
+	return newTurns(max(2*tenantTurns, memory/turnMemory), tenantTurns, rejectBusy, "other reads")
+}
+
+func newStateTurns(memory int64) *turns {
+	return newTurns(max(1, memory/stateTurnMemory), 1, rejectStates, "others that send or read the state of a model")
 }
 
 // count adds n to the requests of a tenant and returns its turns.
@@ -37,7 +56,7 @@ func (t *turns) count(tenant uint64, n int) chan struct{} {
 	defer t.mu.Unlock()
 	q := t.tenants[tenant]
 	if q == nil {
-		q = &tenantQueue{working: make(chan struct{}, tenantTurns)}
+		q = &tenantQueue{working: make(chan struct{}, t.perTenant)}
 		t.tenants[tenant] = q
 	}
 	if q.requests += n; q.requests == 0 {
@@ -47,10 +66,10 @@ func (t *turns) count(tenant uint64, n int) chan struct{} {
 }
 
 // inTurn calls handle when it is the request's turn.
-func (rq *request) inTurn(handle handler) error {
+func (rq *request) inTurn(t *turns, handle handler) error {
 	s, tenant := rq.server, rq.receiver().tenant
-	queues := []chan struct{}{s.turns.count(tenant, 1), s.turns.node}
-	defer s.turns.count(tenant, -1)
+	queues := []chan struct{}{t.count(tenant, 1), t.node}
+	defer t.count(tenant, -1)
 	if rq.route.idle { // a scraper waits for no tenant
 		queues = queues[:1]
 	}
@@ -61,11 +80,8 @@ func (rq *request) inTurn(handle handler) error {
 		case q <- struct{}{}:
 			defer func() { <-q }()
 		case <-ctx.Done():
-			s.metrics.reject(rejectBusy)
-			return &decision.Error{
-				Kind: decision.KindUnavailable, Reason: rejectBusy,
-				Msg: "the request waited too long behind other reads; send fewer at a time",
-			}
+			s.metrics.reject(t.busy.Reason)
+			return t.busy
 		}
 	}
 	return handle(rq)
@@ -76,3 +92,8 @@ func (rq *request) inTurn(handle handler) error {
 func (rt *route) takesTurns() bool {
 	return rt.method == get && rt.access != public && rt.access != operator && rt.class != ClassScore && !rt.waits
 }
+
+// The values of route.hasState. A small body takes no turn, so a model can always be paused.
+func largeBody(rq *request) bool     { return len(rq.body) > firstRead }
+func includesState(rq *request) bool { return rq.query.Has("include") }
+func always(*request) bool           { return true }

@@ -27,7 +27,12 @@ const (
 func Indexed(path string, i int) string { return path + "[" + strconv.Itoa(i) + "]" }
 
 // CheckCreate names everything wrong with the fields of a new model.
-func CheckCreate(f *catalogue.ModelFields) error {
+func CheckCreate(f *catalogue.ModelFields) error { return checkNew(f, f.ModelState) }
+
+// CheckImport is CheckCreate for a caller that reads the state itself: a large one is read only once.
+func CheckImport(f *catalogue.ModelFields) error { return checkNew(f, nil) }
+
+func checkNew(f *catalogue.ModelFields, state json.RawMessage) error {
 	var p decision.Problems
 	required(&p, "key", f.Key)
 	required(&p, "name", f.Name)
@@ -45,7 +50,7 @@ func CheckCreate(f *catalogue.ModelFields) error {
 	if err := p.Err(); err != nil {
 		return err
 	}
-	return checkLearner(ModelOf(f), f.ModelState)
+	return checkLearner(ModelOf(f), state)
 }
 
 // CheckKeys names the keys of a configuration that models of the type do not have. It

@@ -11,6 +11,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/learn/types"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/modelconfig"
 )
@@ -78,6 +79,11 @@ func (s *Registry) ModelDetail(ctx context.Context, tenant, id string, withState
 
 // CreateModel makes a model.
 func (s *Registry) CreateModel(ctx context.Context, w core.Write, f catalogue.ModelFields) (*catalogue.Model, core.Receipt, error) {
+	if f.ModelType != nil {
+		if err := s.checkCost(*f.ModelType, f.ModelState); err != nil {
+			return nil, core.Receipt{}, err
+		}
+	}
 	if err := modelconfig.CheckCreate(&f); err != nil {
 		return nil, core.Receipt{}, err
 	}
@@ -157,6 +163,9 @@ func (s *Registry) prepareUpdate(old *catalogue.Model, f *catalogue.ModelFields)
 	if err := modelconfig.KeepSecrets(old, f); err != nil {
 		return err
 	}
+	if err := s.checkCost(old.ModelType, f.ModelState); err != nil {
+		return err
+	}
 	if err := modelconfig.CheckUpdate(old, f); err != nil {
 		return err
 	}
@@ -173,6 +182,19 @@ func (s *Registry) prepareUpdate(old *catalogue.Model, f *catalogue.ModelFields)
 		return err
 	}
 	return s.checkEndpoint(catalogue.With(old, f))
+}
+
+// checkCost refuses a state that is too large for this node to read.
+func (s *Registry) checkCost(of decision.ModelType, state json.RawMessage) error {
+	t, ok := types.Of(of)
+	if !ok || s.StateMemory == 0 {
+		return nil
+	}
+	if n := t.ReadingBytes(state); n > s.StateMemory {
+		return decision.Errorf(decision.KindTooLarge, "reading the modelState would take about %d MiB of memory, and this node has %d MiB for that; "+
+			"send fewer named weights, offers or customers, or raise --max-memory", n>>20, s.StateMemory>>20)
+	}
+	return nil
 }
 
 // DeleteModel removes a model for good.

@@ -9,10 +9,12 @@ import (
 // Registry has the models of a cluster.
 type Registry struct {
 	*core.Core
+	// StateMemory is how many bytes it may take to read one state that a client sends; 0: any.
+	StateMemory    int64
 	endpointScorer *endpoint.Scorer // knows which endpoints models may have
 }
 
 // New returns the registry of a node.
 func New(on *core.Core, endpoints *endpoint.Scorer) *Registry {
-	return &Registry{Core: on, endpointScorer: endpoints}
+	return &Registry{Core: on, StateMemory: int64(on.Memory.Limit / 2), endpointScorer: endpoints}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -227,54 +228,60 @@ func (s *Registry) importExport(ctx context.Context, w core.Write, in Import) (*
 	if x.Format != FormatPraetor || x.FormatVersion != exportVersion {
 		return nil, core.Receipt{}, decision.Invalid("model.formatVersion", "must be format %s version %d, got %.40q version %d", FormatPraetor, exportVersion, string(x.Format), x.FormatVersion)
 	}
-	imported, states, err := x.imported(in.Fields)
+	c, err := s.imported(&x, in.Fields)
 	if err != nil {
 		return nil, core.Receipt{}, err
 	}
-	if err := s.checkEndpoint(modelconfig.ModelOf(&imported.Fields)); err != nil {
+	if err := s.checkEndpoint(modelconfig.ModelOf(&c.Model.Fields)); err != nil {
 		return nil, core.Receipt{}, err
-	}
-	c := command.ImportModel{ID: core.NewID("model"), Model: imported, States: states}
-	if f := &imported.Fields; !modelconfig.Absent(f.ModelState) {
-		if c.State, err = stateBytes(modelconfig.ModelOf(f), f.ModelState); err != nil {
-			return nil, core.Receipt{}, err
-		}
 	}
 	return core.Do[*catalogue.Model](ctx, s.Core, w.Header(command.KindImportModel), c)
 }
 
-// imported reads an export into what a command brings; given fields win.
-func (x *Export) imported(given catalogue.ModelFields) (catalogue.ImportedModel, [][]byte, error) {
+// imported reads an export into a command; given fields win.
+func (s *Registry) imported(x *Export, given catalogue.ModelFields) (c command.ImportModel, err error) {
 	m := catalogue.With(&x.Model, &given)
 	setIf(&m.Key, given.Key)
-	in := catalogue.ImportedModel{
+	c.ID, c.Model = core.NewID("model"), catalogue.ImportedModel{
 		Fields: catalogue.FieldsOf(m), Version: m.Version, TrainingSamples: m.TrainingSamples, LastTrainedAt: m.LastTrainedAt,
 	}
 	if m.Version > 1<<53 { // it must be able to rise
-		return in, nil, decision.Invalid("version", "must be at most 2^53, got %d", m.Version)
+		return c, decision.Invalid("version", "must be at most 2^53, got %d", m.Version)
 	}
-	in.Fields.ModelState = x.ModelState
-	err := modelconfig.CheckCreate(&in.Fields)
+	if err := s.checkCost(m.ModelType, x.ModelState); err != nil {
+		return c, err
+	}
+	f := &c.Model.Fields
+	f.ModelState = x.ModelState
+	if err = modelconfig.CheckImport(f); err == nil && !modelconfig.Absent(f.ModelState) {
+		c.State, err = stateBytes(modelconfig.ModelOf(f), f.ModelState)
+	}
 	if err == nil {
-		err = modelconfig.CheckOutcomeWeights(in.Fields.OutcomeWeights)
+		err = modelconfig.CheckOutcomeWeights(f.OutcomeWeights)
 	}
 	if err != nil {
-		return in, nil, inExport(err, given)
+		return c, inExport(err, given)
 	}
-	states := make([][]byte, len(x.Versions))
+	c.States = make([][]byte, len(x.Versions))
+	size := len(c.State)
 	for i, v := range slices.Backward(x.Versions) {
-		at := len(in.Versions)
-		in.Versions = append(in.Versions, v.Version)
+		at := len(c.Model.Versions)
+		c.Model.Versions = append(c.Model.Versions, v.Version)
 		if v.ModelType != m.ModelType || (modelconfig.Absent(v.ModelState) && !modelconfig.Stateless(m.ModelType)) {
 			continue // not kept
 		}
-		state, err := stateBytes(modelconfig.ModelOf(&in.Fields), v.ModelState)
-		if err != nil {
-			return in, nil, atPath(err, "modelState", modelconfig.Indexed("model.versions", i)+".modelState")
+		if err := s.checkCost(m.ModelType, v.ModelState); err != nil {
+			return c, err
 		}
-		states[at] = state
+		if c.States[at], err = stateBytes(modelconfig.ModelOf(f), v.ModelState); err != nil {
+			return c, atPath(err, "modelState", modelconfig.Indexed("model.versions", i)+".modelState")
+		}
+		if size += len(c.States[at]); size > cluster.MaxCommandBytes { // a state can be many times its JSON
+			return c, decision.Errorf(decision.KindTooLarge, "the states of the model and its versions take more than %d MiB when they are stored; "+
+				"export fewer versions, with versions=N (praetor models export --versions N)", cluster.MaxCommandBytes>>20)
+		}
 	}
-	return in, states, nil
+	return c, nil
 }
 
 func setIf(dst *string, v *string) {
@@ -327,7 +334,8 @@ func movePaths(err error, move func(path string) string) error {
 }
 
 // stateBytes returns the binary form of a state in the API's shape.
-func stateBytes(m *catalogue.Model, state json.RawMessage) ([]byte, error) {
+func stateBytes(m *catalogue.Model, state json.RawMessage) (_ []byte, err error) {
+	defer modelconfig.Recovered(&err)
 	spec, err := modelconfig.SpecOf(m)
 	if err != nil {
 		return nil, err

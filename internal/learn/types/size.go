@@ -1,6 +1,7 @@
 package types
 
 import (
+	"cmp"
 	"encoding/json"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -13,19 +14,32 @@ const (
 	maxEntries = 1_200_000
 	// maxRecord is how many keys an object may have that is no table of entries.
 	maxRecord = 32
+	// What an entry takes of a node's memory while it is read, as measured. A weight of a linear
+	// model may be a whole input.
+	entryBytes  = 300
+	weightBytes = 1000
 )
 
 // checkEntries refuses a state with more than maxEntries.
 func checkEntries(state json.RawMessage) error {
-	if err := jsontext.Check(state); err != nil {
-		return nil // New reports it
-	}
-	var c jsontext.Cursor
-	c.Reset(state)
-	if n := entries(&c); n > maxEntries {
+	if n := entriesOf(state); n > maxEntries {
 		return decision.Invalid("modelState", "must have at most %d named weights, offers and customers, got %d", maxEntries, n)
 	}
 	return nil
+}
+
+// ReadingBytes estimates the memory that New takes for a state, without making it.
+func (t *Type) ReadingBytes(state json.RawMessage) int64 {
+	return int64(entriesOf(state)) * int64(cmp.Or(t.EntryBytes, entryBytes))
+}
+
+func entriesOf(state json.RawMessage) int {
+	if err := jsontext.Check(state); err != nil {
+		return 0 // New reports it
+	}
+	var c jsontext.Cursor
+	c.Reset(state)
+	return entries(&c)
 }
 
 // entries consumes a value and counts the keys of the tables in it.

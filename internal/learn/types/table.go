@@ -23,7 +23,7 @@ var table = map[decision.ModelType]*Type{
 		New: bayes.New, Load: bayes.Load, Train: bayes.Train, AutoLearns: true,
 	},
 	decision.LogisticRegression: {
-		New: logistic.New, Load: logistic.Load, Train: logistic.Train,
+		New: logistic.New, EntryBytes: weightBytes, Load: logistic.Load, Train: logistic.Train,
 	},
 	// The trees are grown by the ML worker: package training.
 	decision.GradientBoosted: {
@@ -42,7 +42,7 @@ var table = map[decision.ModelType]*Type{
 		New: neuralcf.New, Load: neuralcf.Load, Train: neuralcf.Train,
 	},
 	decision.OnlineLearner: {
-		New: online.New, Load: online.Load, Train: online.Train, AlwaysLearns: true,
+		New: online.New, EntryBytes: weightBytes, Load: online.Load, Train: online.Train, AlwaysLearns: true,
 	},
 	// The endpoint is asked by package scoring: learners do no I/O.
 	decision.ExternalEndpoint: {

@@ -18,6 +18,8 @@ type Type struct {
 	New func(spec learn.Spec, state json.RawMessage) (learn.Learner, error)
 	// CheckSize refuses a state that would take New too much memory in a way of its own; may be nil.
 	CheckSize func(state json.RawMessage) error
+	// EntryBytes is what New takes for each named entry of a state; 0: entryBytes.
+	EntryBytes int
 	// Load makes a learner from the configuration and a binary state.
 	Load func(spec learn.Spec, state string) (learn.Learner, error)
 	// Train fits the model; nil for types that cannot be trained.

@@ -9,6 +9,9 @@ import (
 	"github.com/praetor-engine/praetor/internal/trace"
 )
 
+// MaxCommandBytes is the size of the largest command that the log takes.
+const MaxCommandBytes = cluster.MaxCommandBytes
+
 // Propose puts an encoded command of a tenant, or of "", into the log, unless it needs memory
 // that runs short.
 func (c *Core) Propose(ctx context.Context, kind command.Kind, tenant string, b []byte) (cluster.Result, error) {

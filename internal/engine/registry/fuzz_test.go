@@ -19,8 +19,8 @@ func FuzzExport(f *testing.F) {
 		if json.Unmarshal(document, &x) != nil {
 			return
 		}
-		if in, states, err := x.imported(catalogue.ModelFields{}); err == nil && len(states) != len(in.Versions) {
-			t.Errorf("got %d states of %d versions", len(states), len(in.Versions))
+		if c, err := new(Registry).imported(&x, catalogue.ModelFields{}); err == nil && len(c.States) != len(c.Model.Versions) {
+			t.Errorf("got %d states of %d versions", len(c.States), len(c.Model.Versions))
 		}
 	})
 }

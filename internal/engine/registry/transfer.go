@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -276,9 +275,9 @@ func (s *Registry) imported(x *Export, given catalogue.ModelFields) (c command.I
 		if c.States[at], err = stateBytes(modelconfig.ModelOf(f), v.ModelState); err != nil {
 			return c, atPath(err, "modelState", modelconfig.Indexed("model.versions", i)+".modelState")
 		}
-		if size += len(c.States[at]); size > cluster.MaxCommandBytes { // a state can be many times its JSON
+		if size += len(c.States[at]); size > core.MaxCommandBytes { // a state can be many times its JSON
 			return c, decision.Errorf(decision.KindTooLarge, "the states of the model and its versions take more than %d MiB when they are stored; "+
-				"export fewer versions, with versions=N (praetor models export --versions N)", cluster.MaxCommandBytes>>20)
+				"export fewer versions, with versions=N (praetor models export --versions N)", core.MaxCommandBytes>>20)
 		}
 	}
 	return c, nil

@@ -15,17 +15,17 @@ type ScanOutcomes func(f func(*decision.Outcome) error) error
 // JoinImpressions makes labels of a log of impressions and answers that did not come from
 // decisions of the engine, so that it is learned at its true rates. An impression without
 // an answer within the window is passed on as no response. An answer belongs to the
-// impression with the same decision id or, without one, of the same customer and offer. One
+// impression of its offer with the same decision id or, without one, the same customer. One
 // without attributes of its own takes those of its impression. Answers that come too late,
 // or twice, teach nothing; those of offers of which no impression is known are passed on as
-// they are.
+// they are. Each impression of a page has its own label.
 //
 // The log may be in any order: it is read three times. Each answer takes some 30 bytes until the end.
 func (s *Spec) JoinImpressions(scan ScanOutcomes, impression func(outcomeType string) bool, f func(*decision.Outcome) error) error {
 	if !s.Reward.Silence {
 		return scan(f)
 	}
-	j := impressionJoin{spec: s, seed: maphash.MakeSeed(), answers: map[uint64]*answers{}}
+	j := impressionJoin{spec: s, seed: maphash.MakeSeed(), answers: map[uint64]*answers{}, first: map[uint64]*answers{}}
 	impressions := 0
 	err := scan(func(o *decision.Outcome) error {
 		if o.Joined || o.Type == decision.NoResponse {
@@ -33,7 +33,7 @@ func (s *Spec) JoinImpressions(scan ScanOutcomes, impression func(outcomeType st
 		}
 		if impression(o.Type) {
 			impressions++
-		} else if _, _, ok := s.Label(o); ok {
+		} else if _, _, ok := s.labelOf(o.Type, o.Class); ok {
 			j.add(o)
 		}
 		return nil
@@ -72,7 +72,7 @@ func (s *Spec) JoinImpressions(scan ScanOutcomes, impression func(outcomeType st
 				o.Type, o.Class = j.kinds[a.kind].Type, j.kinds[a.kind].Class
 			}
 		default:
-			if _, _, ok := s.Label(o); ok && !j.passes(o) {
+			if _, _, ok := s.labelOf(o.Type, o.Class); ok && !j.passes(o) {
 				return nil
 			}
 		}
@@ -85,7 +85,10 @@ type impressionJoin struct {
 	spec    *Spec
 	seed    maphash.Seed
 	answers map[uint64]*answers
-	kinds   []decision.OutcomeKind
+	// first has, by decision id, the answers with the one that was recorded first. A decision
+	// of the engine that got its label while it was remembered is not in it.
+	first map[uint64]*answers
+	kinds []decision.OutcomeKind
 }
 
 // answers are those with one key, by time.
@@ -108,9 +111,13 @@ const withAttributes = -1
 
 func (j *impressionJoin) key(o *decision.Outcome) uint64 {
 	if o.DecisionID != "" {
-		return maphash.String(j.seed, o.DecisionID)
+		return j.keyIn(o.DecisionID, o.OfferID)
 	}
 	return maphash.Comparable(j.seed, [2]string{o.CustomerID, o.OfferID})
+}
+
+func (j *impressionJoin) keyIn(decisionID, offerID string) uint64 {
+	return maphash.Comparable(j.seed, [3]string{decisionID, offerID})
 }
 
 // add notes an answer.
@@ -122,6 +129,9 @@ func (j *impressionJoin) add(o *decision.Outcome) {
 		j.answers[key] = all
 	}
 	all.list = append(all.list, answer{at: o.At, kind: j.kindOf(o)})
+	if o.DecisionID != "" && j.spec.first(o) {
+		j.first[maphash.String(j.seed, o.DecisionID)] = all
+	}
 }
 
 func (j *impressionJoin) kindOf(o *decision.Outcome) int32 {
@@ -175,15 +185,37 @@ func (a *answers) from(at int64) int {
 	return i
 }
 
-// take returns the next free answer after an impression, nil when there is none in time.
+// answersTo returns the answers that an impression may take, or nil. Within a decision, a row
+// without an offer fits any offer.
+func (j *impressionJoin) answersTo(o *decision.Outcome) *answers {
+	if o.DecisionID == "" {
+		return j.answers[j.key(o)]
+	}
+	first := j.first[maphash.String(j.seed, o.DecisionID)]
+	if first == nil {
+		return nil
+	}
+	o.Earlier = o.Earlier[:0] // times decide, not the order of recording
+	if o.OfferID == "" {
+		return first
+	}
+	unnamed := j.answers[j.keyIn(o.DecisionID, "")]
+	if unnamed != nil {
+		unnamed.shown = true
+	}
+	return cmp.Or(j.answers[j.key(o)], unnamed)
+}
+
+// take returns the next free answer after an impression, nil when there is none in time. An
+// offer of a decision has one answer, its first.
 func (j *impressionJoin) take(o *decision.Outcome) *answer {
-	all := j.answers[j.key(o)]
+	all := j.answersTo(o)
 	if all == nil {
 		return nil
 	}
 	all.shown = true
 	i := next(all.free, all.from(o.At))
-	if i == len(all.list) || all.list[i].at-o.At > int64(j.spec.Reward.Window) {
+	if i == len(all.list) || i > 0 && o.DecisionID != "" || all.list[i].at-o.At > int64(j.spec.Reward.Window) {
 		return nil
 	}
 	all.free[i] = int32(i + 1)
@@ -199,5 +231,9 @@ func (j *impressionJoin) passes(o *decision.Outcome) bool {
 		return true
 	}
 	all.unread[i] = int32(i + 1)
-	return !all.shown || all.list[i].taken && all.list[i].kind == withAttributes
+	if !all.list[i].taken {
+		return !all.shown
+	}
+	o.Earlier = o.Earlier[:0] // it is the label of its impression
+	return all.list[i].kind == withAttributes
 }

@@ -53,6 +53,41 @@ func TestJoinImpressions(t *testing.T) {
 	}
 }
 
+// A log has one id for a page. Its rows come in the order of recording, each with the kinds recorded before it.
+func TestImpressionsWithADecisionID(t *testing.T) {
+	tests := map[string]struct{ log, want []string }{
+		"the second offer is clicked":         {[]string{"a@0", "b@0", "b!1"}, []string{"a-", "b+"}},
+		"both are clicked":                    {[]string{"a@0", "b@0", "b!1", "a?2"}, []string{"b+", "a+"}},
+		"an offer is shown after a click":     {[]string{"a@0", "a!1", "b@2"}, []string{"a+", "b-"}},
+		"the clicks are imported first":       {[]string{"b!1", "a@0", "b@0"}, []string{"a-", "b+"}},
+		"the newest row is imported first":    {[]string{"a?70", "a?1", "a@0"}, []string{"a+"}},
+		"shown twice, answered twice":         {[]string{"a@0", "a@0", "a!1", "a!2"}, []string{"a+", "a-"}},
+		"answers alone have one label":        {[]string{"a@0", "b!1", "b!2"}, []string{"a-", "b+"}},
+		"the answer names no offer":           {[]string{"a@0", "b@0", "!1"}, []string{"a+", "b-"}},
+		"only the second answer has an offer": {[]string{"a@0", "!1", "a!2"}, []string{"a+"}},
+		"the impression names no offer":       {[]string{"@0", "a?1"}, []string{"a+"}},
+	}
+	record := func(rows ...string) []decision.Outcome {
+		log := shown(rows...)
+		var earlier []decision.OutcomeKind
+		for i := range log {
+			log[i].DecisionID, log[i].Earlier = "page-1", slices.Clone(earlier)
+			earlier = append(earlier, decision.OutcomeKind{Type: log[i].Type, Class: log[i].Class})
+		}
+		return log
+	}
+	for name, test := range tests {
+		if got := labels(t, record(test.log...)); !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+	log := record("a!1", "a@2", "b@2", "b!3")
+	log[0].Joined = true
+	if got := labels(t, log); !slices.Equal(got, []string{"a+"}) {
+		t.Errorf("late rows of a decision of the engine: got %v, want its one label", got)
+	}
+}
+
 // labels joins a log and returns what a model learns of it.
 func labels(t testing.TB, log []decision.Outcome) (got []string) {
 	t.Helper()

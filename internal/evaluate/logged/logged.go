@@ -4,8 +4,9 @@
 // # What counts
 //
 // A decision counts once, by its id and family, if it has a choice: scores of single
-// offers and of models that choose nothing have none. An outcome counts once, by its
-// interactionId, for the decision it names, in the window after it.
+// offers and of models that choose nothing have none. Of several rankings with one id
+// the newest counts, as in the engine. An outcome counts once, by its interactionId, for
+// the decision it names, in the window after it.
 //
 // The reward is that of the choice: outcomes that name the chosen offer, or none,
 // count; those of other candidates do not. Where outcomes name other candidates
@@ -116,7 +117,7 @@ type Log struct {
 	NoChoice   int              `json:"noChoice"`   // left out: nothing was chosen
 	Overridden int              `json:"overridden"` // left out: the client chose otherwise
 	Immature   int              `json:"immature"`   // left out: too young
-	Repeated   int              `json:"repeated"`   // left out: the id was there already
+	Repeated   int              `json:"repeated"`   // left out: another record has the id
 	Excess     int              `json:"excess"`     // left out: beyond the bound
 	Degraded   int              `json:"degraded"`   // decided without the model's endpoint
 	Bare       int              `json:"bare"`       // logged without features, of those evaluated on
@@ -147,16 +148,22 @@ type origin struct{ family, customer string }
 // key names a decision.
 type key struct{ id, family string }
 
+// making says how a decision was made.
+type making struct {
+	model          Model
+	bare, degraded bool
+}
+
 // loader gathers records.
 type loader struct {
 	options   Options
 	log       Log
 	decisions []evaluate.Decision
-	seen      map[key]struct{}
+	makings   []making            // of the decisions
+	seen      map[key]int         // the place in decisions, or −1
 	origins   map[string][]origin // by id; under clients' ids also of decisions that are not wanted
 	families  map[string]string   // by the model's id
 	outcomes  map[string][]outcome
-	models    map[Model]int
 	newest    decision.Time
 }
 
@@ -165,13 +172,14 @@ type loader struct {
 func Load(ctx context.Context, paths []string, o Options) ([]evaluate.Decision, *Log, error) {
 	o.Max = cmp.Or(o.Max, DefaultMax)
 	l := &loader{
-		options: o, seen: map[key]struct{}{}, origins: map[string][]origin{}, families: map[string]string{},
-		outcomes: map[string][]outcome{}, models: map[Model]int{},
+		options: o, seen: map[key]int{}, origins: map[string][]origin{}, families: map[string]string{},
+		outcomes: map[string][]outcome{},
 	}
 	var err error
 	if l.log.Read, err = decisionlog.ReadAll(ctx, paths, l.add); err != nil {
 		return nil, nil, err
 	}
+	l.countMakings()
 	l.join()
 	return l.decisions, &l.log, nil
 }
@@ -219,20 +227,28 @@ func (l *loader) wanted(r *decisionlog.Record) bool {
 }
 
 func (l *loader) decide(r *decisionlog.Record) {
-	if _, again := l.seen[key{r.DecisionID, r.Family}]; again {
+	k, choice := key{r.DecisionID, r.Family}, r.Chosen()
+	if i, again := l.seen[k]; again {
 		l.log.Repeated++
+		if i >= 0 && choice >= 0 && int64(r.At) >= l.decisions[i].At {
+			l.decisions[i], l.makings[i] = decisionOf(r, choice)
+		}
 		return
 	}
-	l.seen[key{r.DecisionID, r.Family}] = struct{}{}
-	choice := r.Chosen()
+	l.seen[k] = -1
 	switch {
 	case choice < 0:
 		l.log.NoChoice++
-		return
 	case len(l.decisions) == l.options.Max:
 		l.log.Excess++
-		return
+	default:
+		l.seen[k] = len(l.decisions)
+		d, m := decisionOf(r, choice)
+		l.decisions, l.makings = append(l.decisions, d), append(l.makings, m)
 	}
+}
+
+func decisionOf(r *decisionlog.Record, choice int) (evaluate.Decision, making) {
 	d := evaluate.Decision{ID: r.DecisionID, At: int64(r.At), Family: r.Family, CustomerID: r.CustomerID, ChannelID: r.ChannelID, Row: decision.Row(r.Features), Choice: choice}
 	bare := len(r.Features) == 0
 	for i := range r.Candidates {
@@ -247,14 +263,7 @@ func (l *loader) decide(r *decisionlog.Record) {
 	if r.Propensity != nil {
 		d.Candidates[choice].Propensity = *r.Propensity
 	}
-	if bare {
-		l.log.Bare++
-	}
-	if r.Degraded {
-		l.log.Degraded++
-	}
-	l.models[Model{ID: r.ModelID, Key: r.ModelKey, Type: r.ModelType, Version: r.ModelVersion}]++
-	l.decisions = append(l.decisions, d)
+	return d, making{Model{ID: r.ModelID, Key: r.ModelKey, Type: r.ModelType, Version: r.ModelVersion}, bare, r.Degraded}
 }
 
 // familyOf returns the family of an outcome's decision; empty if that is not known.
@@ -298,8 +307,22 @@ func (l *loader) join() {
 	if n := len(l.decisions); n > 0 {
 		l.log.From, l.log.To = decision.Time(l.decisions[0].At), decision.Time(l.decisions[n-1].At)
 	}
+}
+
+// countMakings counts how the decisions were made.
+func (l *loader) countMakings() {
+	models := map[Model]int{}
+	for _, m := range l.makings {
+		models[m.model]++
+		if m.bare {
+			l.log.Bare++
+		}
+		if m.degraded {
+			l.log.Degraded++
+		}
+	}
 	l.log.Models = []Model{}
-	for m, n := range l.models {
+	for m, n := range models {
 		m.Decisions = n
 		l.log.Models = append(l.log.Models, m)
 	}

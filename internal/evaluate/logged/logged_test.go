@@ -136,6 +136,22 @@ func TestOutcomesAreJoined(t *testing.T) {
 	}
 }
 
+// A client repeats a ranking whose answer was lost, under its own id, and shows the second answer.
+func TestTheNewestRankingOfAnIDCounts(t *testing.T) {
+	lost := choose("own", 1, func(d *decisionlog.Decision) { d.Features, d.Degraded = nil, true })
+	again := choose("own", 2, func(d *decisionlog.Decision) { d.Choice, d.Version = 1, 3 })
+	click := respond(1, "own", "b", "click", decision.Positive, 3)
+	for _, path := range []string{write(t, lost, again, click), write(t, click, again, lost)} {
+		all, log := load(t, path, Options{Max: 1})
+		if d := all["own"]; d.Choice != 1 || d.Reward != 1 {
+			t.Errorf("choice %d with reward %v, want 1 with 1", d.Choice, d.Reward)
+		}
+		if log.Decisions != 1 || log.Repeated != 1 || log.Bare+log.Degraded != 0 || len(log.Models) != 1 || log.Models[0].Version != 3 {
+			t.Errorf("log %+v, want only the second ranking", log)
+		}
+	}
+}
+
 func TestWhatIsMissingIsTold(t *testing.T) {
 	path := write(t, choose("bare", 1, func(d *decisionlog.Decision) { d.Features, d.Degraded = nil, true }),
 		choose("unknown", 2, func(d *decisionlog.Decision) {

@@ -177,6 +177,9 @@ func readParquet(in io.ReaderAt, size int64, f func(*Record) error) (read Read, 
 	if _, ok := file.Schema().Lookup("decisionId"); !ok {
 		return read, errors.New("it has no column decisionId")
 	}
+	if _, ok := file.Schema().Lookup("type"); !ok {
+		return read, errors.New("it has no column type; use the files in <data>/decisions of the nodes, not those of the lake")
+	}
 	if n := file.NumRows(); n < 0 || n > size {
 		return read, fmt.Errorf("it claims %d rows in %d bytes", n, size)
 	}

@@ -2,6 +2,7 @@ package decisionlog
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
@@ -39,5 +40,19 @@ func TestParquetWithAndWithoutCategories(t *testing.T) {
 	})
 	if want := "abc;;abc;web:a/cards;"; got != want || err != nil {
 		t.Errorf("got %q, %v, want %q", got, err, want)
+	}
+}
+
+func TestAFileOfTheLakeIsRefused(t *testing.T) {
+	type row struct {
+		DecisionID string `parquet:"decisionId"`
+	}
+	path := filepath.Join(t.TempDir(), "lake.parquet")
+	if err := parquet.WriteFile(path, []row{{"d1"}}); err != nil {
+		t.Fatal(err)
+	}
+	_, err := ReadAll(t.Context(), []string{path}, func(*Record) error { return nil })
+	if err == nil || !strings.Contains(err.Error(), "lake") || !strings.Contains(err.Error(), "no column type") {
+		t.Errorf("got %v, want an error that names the column and the lake", err)
 	}
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/client"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 )
 
 // A node that is given the first tenant's key is usable with it. Once the tenant has
@@ -57,5 +59,44 @@ func TestBootstrap(t *testing.T) {
 	}
 	if _, err := newClient(t, a.URL(), key, "").Me(ctx); err == nil {
 		t.Error("the revoked key is back after a restart")
+	}
+}
+
+// The setting stays for years, and every start bootstraps again.
+func TestBootstrapBringsNothingBack(t *testing.T) {
+	config := defaults(t)
+	config.MaxAnswerBytes = 1 // idempotency keys are forgotten at once, as they are after a day
+	a := start(t, config)
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	defer cancel()
+	access, tenant := a.engine.Access, config.BootstrapTenant
+	operator := core.Write{Principal: core.Principal{Role: decision.RoleOperator, TenantID: tenant}}
+	opens := func(key string) bool {
+		a.bootstrap(ctx, key)
+		_, err := newClient(t, a.URL(), key, "").Me(ctx)
+		return err == nil
+	}
+	first, second := "prk_"+strings.Repeat("a1", 20), "prk_"+strings.Repeat("b2", 20)
+	if !opens(first) {
+		t.Fatal("the first key is not made")
+	}
+	keys, err := access.Keys(tenant, core.Page{Limit: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := access.RevokeKey(ctx, operator, keys.Items[0].ID); err != nil {
+		t.Fatal(err)
+	}
+	if opens(first) {
+		t.Error("the tenant's only key was revoked, and is back")
+	}
+	if !opens(second) {
+		t.Error("a tenant without a key does not get a new one")
+	}
+	if _, err := access.DeleteTenant(ctx, operator, tenant); err != nil { // also the last step of a move
+		t.Fatal(err)
+	}
+	if opens(second) || access.TenantExists(tenant) {
+		t.Error("the deleted tenant is back")
 	}
 }

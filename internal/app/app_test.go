@@ -30,16 +30,16 @@ func TestMain(m *testing.M) {
 // limit bounds every wait of these tests.
 const limit = 60 * time.Second
 
-// defaults are the settings of a serve without flags, in a directory of the
+// defaults are the settings of a serve with these flags alone, in a directory of the
 // test's own that does not exist yet.
-func defaults(t *testing.T) Config {
+func defaults(t *testing.T, flags ...string) Config {
 	t.Helper()
 	var line struct{ Config }
 	parser, err := kong.New(&line, kong.Exit(func(int) {}))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := parser.Parse(nil); err != nil {
+	if _, err := parser.Parse(flags); err != nil {
 		t.Fatal(err)
 	}
 	line.Listen, line.Data = "127.0.0.1:0", filepath.Join(t.TempDir(), "data")
@@ -319,5 +319,24 @@ func TestDrainDelay(t *testing.T) {
 	config.Listen, config.Insecure = "0.0.0.0:0", true
 	if got := start(t, config).drainDelay(); got != defaultDrainDelay {
 		t.Errorf("on all addresses: got %v, want %v", got, defaultDrainDelay)
+	}
+}
+
+// Scores are never refused, so the decisions that they leave must fit the node.
+func TestDecisionsFitASmallNode(t *testing.T) {
+	for _, tt := range []struct {
+		flags       string
+		all, tenant int64
+	}{
+		{"--max-memory=268435456", 64 << 20, 32 << 20},
+		{"--max-memory=8589934592", 512 << 20, 256 << 20},
+		{"--max-memory=268435456 --decision-bytes=134217728 --decision-tenant-bytes=104857600", 128 << 20, 100 << 20},
+		{"--max-memory=268435456 --decision-bytes=0", 0, 0},
+	} {
+		config := defaults(t, strings.Fields(tt.flags)...)
+		got, err := config.engineConfig()
+		if err != nil || got.Pending.Bytes != tt.all || got.Pending.TenantBytes != tt.tenant {
+			t.Errorf("%s: got %d and %d for a tenant (%v), want %d and %d", tt.flags, got.Pending.Bytes, got.Pending.TenantBytes, err, tt.all, tt.tenant)
+		}
 	}
 }

@@ -89,8 +89,8 @@ type Config struct {
 
 	ShadowShare float64 `env:"PRAETOR_SHADOW_SHARE" default:"0.02" placeholder:"N" help:"Share, 0 to 1, of the scores of families with an experiment that all its models score, off the response path (${env}; ${default})."`
 
-	DecisionBytes       int64 `env:"PRAETOR_DECISION_BYTES" default:"536870912" placeholder:"N" help:"Memory of the decisions that wait on this node for their outcomes, about 120 bytes each; beyond it a sample is remembered (${env}; ${default})."`
-	DecisionTenantBytes int64 `env:"PRAETOR_DECISION_TENANT_BYTES" default:"268435456" placeholder:"N" help:"How much of it one tenant's decisions may take (${env}; ${default})."`
+	DecisionBytes       *int64 `env:"PRAETOR_DECISION_BYTES" placeholder:"N" help:"Memory of the decisions that wait on this node for their outcomes, about 120 bytes each; beyond it a sample is remembered (${env}; 512 MiB, at most a quarter of --max-memory)."`
+	DecisionTenantBytes *int64 `env:"PRAETOR_DECISION_TENANT_BYTES" placeholder:"N" help:"How much of it one tenant's decisions may take (${env}; 256 MiB, at most an eighth of --max-memory)."`
 
 	MonitorScores int           `env:"PRAETOR_MONITOR_SCORES" default:"262144" placeholder:"N" help:"Served scores that wait on this node for their outcomes, 16 bytes each; 0: what is served is not monitored (${env}; ${default})."`
 	MonitorWindow time.Duration `env:"PRAETOR_MONITOR_WINDOW" default:"24h" placeholder:"D" help:"How long an outcome may follow a score, at most 168h (${env}; ${default})."`
@@ -194,7 +194,8 @@ func (c *Config) engineConfig() (engine.Config, error) {
 	}
 	cfg.Decisions.Dir, cfg.Decisions.FileBytes = c.DecisionLogDir, c.DecisionLogFileBytes
 	cfg.Decisions.FileAge, cfg.Decisions.TotalBytes = c.DecisionLogFileAge, c.DecisionLogTotalBytes
-	cfg.Pending.Bytes, cfg.Pending.TenantBytes = c.DecisionBytes, min(c.DecisionTenantBytes, c.DecisionBytes)
+	cfg.Pending.Bytes = memoryBound(c.DecisionBytes, cfg.Pending.Bytes, cfg.MaxMemory/4)
+	cfg.Pending.TenantBytes = min(memoryBound(c.DecisionTenantBytes, cfg.Pending.TenantBytes, cfg.MaxMemory/8), cfg.Pending.Bytes)
 	cfg.MonitorScores, cfg.MonitorWindow = c.MonitorScores, c.MonitorWindow
 	cfg.CheckInterval = c.CheckInterval
 	if c.Dev {
@@ -226,6 +227,18 @@ func (c *Config) engineConfig() (engine.Config, error) {
 		cfg.Cluster.GroupBytes = 0
 	}
 	return cfg, byFlag(cfg.Cluster.Validate())
+}
+
+// memoryBound returns the bytes that were set, else the usual ones or a smaller share of the
+// node's memory. The share is 0 where that memory is not known.
+func memoryBound(set *int64, usual, share int64) int64 {
+	switch {
+	case set != nil:
+		return *set
+	case share > 0:
+		return min(usual, share)
+	}
+	return usual
 }
 
 // endpointOptions are the rules of calls to the endpoints of external models.

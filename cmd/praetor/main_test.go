@@ -221,7 +221,7 @@ func TestCommands(t *testing.T) {
 	}{
 		{"tenants create Acme", []string{"POST /api/v1/tenants " + operatorKey}, []string{"created tenant acme", "praetor keys create admin --role admin --tenant acme"}},
 		{"tenants map b --tenant acme", []string{"GET /api/v1/api-keys " + operatorKey + "acme"}, []string{"prk_acme_K b\nprk_ab b\n"}},
-		{"tenants list", []string{"GET /api/v1/tenants " + operatorKey}, []string{"ID    NAME       CREATED", "acme  Acme Bank  2026-01-20 10:00"}},
+		{"tenants list", []string{"GET /api/v1/tenants " + operatorKey}, []string{"ID    NAME       CREATED", "MEMORY  PLACE", "acme  Acme Bank  2026-01-20 10:00"}},
 		{"tenants delete acme --yes", []string{"DELETE /api/v1/tenants/acme " + operatorKey}, []string{"deleted tenant acme"}},
 		{"keys create ci --role editor", []string{"POST /api/v1/api-keys " + tenantKey}, []string{"prk_secret", "expires never"}},
 		{"keys create ci --role editor --tenant acme", []string{"POST /api/v1/api-keys " + operatorKey + "acme"}, []string{"prk_secret"}},
@@ -507,6 +507,8 @@ func TestFailures(t *testing.T) {
 		{"tenants list --operator-key-file " + empty, exitFailed, "is empty"},
 		{"tenants list --operator-key-file /does/not/exist", exitFailed, "no such file"},
 		{"tenants delete acme", exitFailed, "--yes"},
+		{"tenants move acme --to " + f.URL, exitUsage, "--switch"},
+		{"tenants move acme --undo --to " + f.URL, exitFailed, operatorKeyVariable},
 		{"demo --visitors 7" + at, exitFailed, "got 7"},
 		{"demo --url " + f.URL, exitFailed, "PRAETOR_KEY"},
 		{"demo --csv x.csv" + at, exitFailed, "--label"},

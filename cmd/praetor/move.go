@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os/exec"
 	"strings"
@@ -14,8 +15,16 @@ type tenantsMove struct {
 	ID        string `arg:"" help:"The tenant's id."`
 	To        string `required:"" placeholder:"URL" help:"Where the other cluster is."`
 	ToKeyFile string `type:"path" placeholder:"FILE" help:"File with the operator's key of the other cluster; the same key otherwise."`
-	Switch    string `required:"" placeholder:"COMMAND" help:"What has the proxy send the tenant's requests there. It reads what the tenant's keys begin with, one a line."`
+	Switch    string `placeholder:"COMMAND" help:"What has the proxy send the tenant's requests there. It reads what the tenant's keys begin with, one a line. Required, except with --undo, which does not run it."`
 	Undo      bool   `help:"Cancel a move: the tenant stays here. If the proxy was switched, switch it back first."`
+}
+
+// Validate is called by the parser of the command line.
+func (c *tenantsMove) Validate() error {
+	if c.Switch == "" && !c.Undo {
+		return errors.New("missing flags: --switch=COMMAND")
+	}
+	return nil
 }
 
 func (c *tenantsMove) Run(ctx context.Context, env *environment) error {
@@ -43,7 +52,7 @@ func (c *tenantsMove) Run(ctx context.Context, env *environment) error {
 	}
 	waited, err := m.Run(ctx)
 	if err != nil {
-		return fmt.Errorf("%w\nrun the command again, or with --undo", err)
+		return fmt.Errorf("%w\nrun the command again, or with --undo; if the proxy was switched, switch it back before --undo", err)
 	}
 	if !c.JSON && waited > 0 {
 		fmt.Fprintf(env.out, "its writes waited %.1f s\n", waited.Seconds())

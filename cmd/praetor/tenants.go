@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -37,8 +38,8 @@ type tenantsList struct {
 }
 
 func (c *tenantsList) Run(ctx limited, env *environment, engine *client.Client) error {
-	return printList(env.out, c.JSON, engine.Tenants.All(ctx), []string{"ID", "NAME", "CREATED", "MEMORY"}, func(t api.Tenant) []string {
-		return []string{t.ID, t.Name, moment(t.CreatedAt), fmt.Sprintf("%d MiB", t.MemoryBytes>>20)}
+	return printList(env.out, c.JSON, engine.Tenants.All(ctx), []string{"ID", "NAME", "CREATED", "MEMORY", "PLACE"}, func(t api.Tenant) []string {
+		return []string{t.ID, t.Name, moment(t.CreatedAt), fmt.Sprintf("%d MiB", t.MemoryBytes>>20), cmp.Or(t.Place, "home")}
 	})
 }
 

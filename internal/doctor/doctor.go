@@ -49,6 +49,8 @@ var symptoms = []symptom{
 	{"praetor_lake_lag_seconds", above(3600), Ailment{"praetorlakelags", "the lake does not have the last hour", "look at the log of the node that leads"}},
 	{"praetor_certificates_unusable", above(0), Ailment{"praetorcertificateunusable", "the files of a certificate cannot be used", "the node's log says why; mend them before the node restarts"}},
 	{"praetor_memory_full", above(0), Ailment{"praetormemoryfull", "memory runs short: no writes that need more", "give the node more memory, or delete what nobody uses"}},
+	{"praetor_tenant_memory_refusals_total", above(0), Ailment{"praetortenantmemory", "since the start, writes of a tenant were refused at its quota of memory", "praetor tenants list shows what each has now; the tenant deletes or resets models, or give the nodes more memory"}},
+	{"praetor_tenants_moving", above(0), Ailment{"finish-a-move", "a tenant moves between two clusters, and its writes may wait", "praetor tenants list shows which; if no praetor tenants move runs, run it again"}},
 	{"praetor_retention_waits", above(0), Ailment{"praetorretentionwaits", "lower limits on what is stored wait, since they would drop much at once", "put the limits back, or start the nodes with a higher --max-drop"}},
 	{"praetor_clock_skew_seconds", func(v float64, _ client.NodeMetrics) bool { return math.Abs(v) > 5 }, Ailment{"praetorclockwrong", "the clock is more than 5 seconds off", "mend NTP on this machine"}},
 	{"praetor_models_faulted", above(0), Ailment{"praetormodelfaulted", "a model is out of service", "praetor monitor shows which; restore one of its versions, or reset its learning"}},

@@ -31,3 +31,14 @@ func TestDoctorMissesTheFirstBackup(t *testing.T) {
 		}
 	}
 }
+
+func TestDoctorSeesTenantsThatCannotWrite(t *testing.T) {
+	for metric, want := range map[string]string{
+		"praetor_tenants_moving":               "finish-a-move",
+		"praetor_tenant_memory_refusals_total": "praetortenantmemory",
+	} {
+		if got := OfNode(client.NodeMetrics{metric: 1}); len(got) != 1 || got[0].Runbook != want {
+			t.Errorf("%s: got %v, want %s", metric, got, want)
+		}
+	}
+}

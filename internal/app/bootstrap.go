@@ -2,15 +2,11 @@ package app
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"regexp"
-	"strings"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
-	"github.com/praetor-engine/praetor/internal/engine/core"
-	"github.com/praetor-engine/praetor/internal/engine/notifications"
 )
 
 // bootstrapKeyForm is what the engine's own keys look like, with at least as many random
@@ -41,7 +37,7 @@ func (a *App) bootstrap(ctx context.Context, key string) {
 	tenant := a.config.BootstrapTenant
 	for {
 		made := false
-		why, err := a.withdrawn(ctx, tenant, key)
+		why, err := a.engine.BootstrapWithdrawn(ctx, tenant, key)
 		if why != "" {
 			a.log.Info().Str("tenant", tenant).Msg("the bootstrap key is not made: " + why)
 		} else if err == nil {
@@ -62,40 +58,6 @@ func (a *App) bootstrap(ctx context.Context, key string) {
 		select {
 		case <-time.After(bootstrapInterval):
 		case <-ctx.Done():
-		}
-	}
-}
-
-// withdrawn says why a tenant without keys must not get this one, "" if it may. Only the
-// audit logs remember a tenant that was deleted and a key that was revoked.
-func (a *App) withdrawn(ctx context.Context, tenant, key string) (why string, err error) {
-	access, logs := a.engine.Access, a.engine.Notifications
-	if err := access.Barrier(ctx); err != nil {
-		return "", err
-	}
-	exists := access.TenantExists(tenant)
-	if exists {
-		if keys, err := access.Keys(tenant, core.Page{Limit: 1}); err != nil || len(keys.Items) > 0 {
-			return "", err
-		}
-	}
-	deleted, err := logs.AuditLogs(ctx, "", notifications.AuditFilter{EntityType: "tenant", EntityID: tenant, Action: "delete"}, 1, 1)
-	if deleted.Total > 0 {
-		return "its tenant was deleted, or moved to another cluster", nil
-	}
-	if err != nil || !exists {
-		return "", err
-	}
-	for page := 1; ; page++ {
-		revoked, err := logs.AuditLogs(ctx, tenant, notifications.AuditFilter{EntityType: "apiKey", Action: "revoke"}, page, 100)
-		if err != nil || len(revoked.Logs) == 0 {
-			return "", err
-		}
-		for _, entry := range revoked.Logs {
-			var was struct{ Prefix string }
-			if json.Unmarshal(entry.Before, &was) == nil && was.Prefix != "" && strings.HasPrefix(key, was.Prefix) {
-				return "a key that begins like it was revoked; choose a new one", nil
-			}
 		}
 	}
 }

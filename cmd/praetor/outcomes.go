@@ -92,12 +92,7 @@ func (c *outcomesImport) Run(ctx context.Context, env *environment) error {
 
 // checkRepeatable refuses an import that exists and whose idempotency keys are forgotten.
 func (c *outcomesImport) checkRepeatable(ctx context.Context, engine *client.Client) error {
-	if c.Timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
-		defer cancel()
-	}
-	found, err := engine.Import(ctx, c.ImportID)
+	found, err := engine.Import(c.ProvideLimited(ctx), c.ImportID)
 	var refused *client.Error
 	if errors.As(err, &refused) && (refused.Status == http.StatusNotFound || refused.Status == http.StatusMethodNotAllowed) {
 		return nil // a new import, or an engine that is too old to say

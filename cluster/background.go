@@ -44,11 +44,7 @@ func (n *Node) beginTerm() {
 			n.barrier.CompareAndSwap(0, index)
 			return
 		}
-		select {
-		case <-time.After(commit.RetryPause):
-		case <-n.failed:
-			return
-		case <-n.stop:
+		if !n.pause(commit.RetryPause) {
 			return
 		}
 	}
@@ -128,13 +124,32 @@ func (n *Node) raiseHighWater() {
 	if n.full.is.Load() {
 		return
 	}
-	err := n.dir.HighWater.Raise(n.AppliedIndex())
+	err := n.writeMarks()
 	switch {
 	case errors.Is(err, snapshot.ErrSync):
 		n.fail(err)
 	case err != nil:
 		n.log.Error().Err(err).Msg("high-water mark not written")
 	}
+}
+
+// writeMarks records how far this node and its peers have applied the log.
+func (n *Node) writeMarks() error {
+	if err := n.dir.HighWater.Raise(n.AppliedIndex()); err != nil {
+		return err
+	}
+	return n.dir.PeerMarks.Write(n.witness.Marks(n.knows))
+}
+
+// pause waits, and says whether the node still runs.
+func (n *Node) pause(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-n.stop:
+	case <-n.failed:
+	}
+	return false
 }
 
 // changes wakes any number of waiters when something changed.

@@ -27,23 +27,13 @@ func (n *Node) logFull(err error) (again bool) {
 	case n.full.muted.CompareAndSwap(false, true):
 		n.mute()
 	}
-	return n.waitForRoom()
+	return n.pause(roomPoll)
 }
 
 // termFull waits after the term or the vote could not be written.
 func (n *Node) termFull(err error) (again bool) {
 	n.noteFull(err)
-	return n.waitForRoom()
-}
-
-func (n *Node) waitForRoom() bool {
-	select {
-	case <-time.After(roomPoll):
-		return true
-	case <-n.stop:
-	case <-n.failed:
-	}
-	return false
+	return n.pause(roomPoll)
 }
 
 func (n *Node) noteFull(err error) {
@@ -79,11 +69,20 @@ func (n *Node) errFull() error {
 func (n *Node) leftBehind() bool { return n.AppliedIndex() < n.full.ahead.Load() }
 
 // watchMajority asks how far the others are, from when the disk is full until this node has
-// caught up. Raft cannot say it: its heartbeats have no commit index.
+// caught up. Raft cannot say it: its heartbeats have no commit index. On a leader it watches
+// whether entries are committed: followers with full disks still answer heartbeats.
 func (n *Node) watchMajority() {
 	ctx, cancel := n.untilStop()
 	defer cancel()
-	for n.waitForRoom() {
+	var committed uint64
+	moved := time.Now() // when the commit index last moved, or nothing waited for it
+	for n.pause(roomPoll) {
+		if at := n.raft.CommitIndex(); at != committed || at >= n.raft.LastIndex() || !n.IsLeader() {
+			committed, moved = at, time.Now()
+		}
+		if time.Since(moved) > n.cfg.WriteTimeout {
+			n.stuck.Store(committed + 1)
+		}
 		if n.full.is.Load() || n.leftBehind() {
 			n.full.ahead.Store(majorityIndex(n.Peers(ctx)))
 		}

@@ -180,9 +180,15 @@ func TestFullDiskLeavesANodeBehind(t *testing.T) {
 	disks[second].full.Store(true)
 	disks[second].hold(t, c.nodes[second], "held")
 	eventually(t, "a node that serves, as no majority goes on", func() bool { return n.Serving() == nil })
+	eventually(t, "a leader that is not ready for writes", func() bool {
+		err := c.nodes[lead].Ready()
+		return err != nil && strings.Contains(err.Error(), "no majority has stored")
+	})
+	must(t, c.nodes[lead].Serving())
 
 	disks[first].full.Store(false)
 	disks[second].full.Store(false)
 	ready(t, n)
+	ready(t, c.nodes[lead])
 	eventually(t, "answers that are not stale", func() bool { return !n.Outdated() })
 }

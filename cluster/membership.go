@@ -259,7 +259,7 @@ func (n *Node) leadRemove(ctx context.Context, what string) error {
 		return nil
 	case !ok:
 		return decision.Errorf(decision.KindNotFound, "no member has the node id %q", id)
-	case s.Suffrage == raft.Voter && n.voters() == 1:
+	case s.Suffrage == raft.Voter && len(n.voters()) == 1:
 		return decision.Errorf(decision.KindConflict, "node %s is the only voter; the cluster would end", id)
 	case s.Suffrage == raft.Voter:
 		if err := checkQuorumWithout(id, n.Peers(ctx)); err != nil {
@@ -305,7 +305,7 @@ func (n *Node) leadTransfer(ctx context.Context, id string) error {
 	if id == n.cfg.NodeID {
 		return nil
 	}
-	if n.voters() < 2 {
+	if len(n.voters()) < 2 {
 		return logentry.Unavailable("", nil, "there is no other voter to lead")
 	}
 	if id == "" {

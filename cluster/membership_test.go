@@ -451,7 +451,7 @@ func TestRemovalKeepsTheQuorum(t *testing.T) {
 	for _, id := range []string{"n1", "n2"} {
 		eventually(t, "a refusal that names n3", func() bool {
 			err := lead.Remove(t.Context(), id)
-			if got := lead.voters(); got != 3 {
+			if got := len(lead.voters()); got != 3 {
 				t.Fatalf("got %d voters and %v, want %s to stay", got, err, id)
 			}
 			return err != nil && strings.Contains(err.Error(), "not ready: n3")

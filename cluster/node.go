@@ -15,6 +15,7 @@ import (
 	"github.com/praetor-engine/praetor/cluster/datadir"
 	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/cluster/nodeport"
+	"github.com/praetor-engine/praetor/cluster/witness"
 	"github.com/praetor-engine/praetor/internal/certificate"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
@@ -33,6 +34,7 @@ type Node struct {
 	visible      *commit.Visibility
 	queue        *commit.Queue
 	clock        *logClock
+	witness      *witness.Witness
 
 	unconfirmed   *commit.Unconfirmed
 	marks         readMarks
@@ -43,6 +45,7 @@ type Node struct {
 	forwarded     atomic.Int64  // bytes of other nodes' entries that Raft has
 	stalls        atomic.Int32  // reasons to be muted: calls of the log store that hang, a full disk
 	hung          atomic.Bool   // the node failed because of one
+	stuck         atomic.Uint64 // an entry of this leader that no majority stores; 0: none
 	full          struct {      // the disk with the log
 		is    atomic.Bool
 		muted atomic.Bool   // and this node was muted, as a leader
@@ -271,7 +274,7 @@ func (n *Node) close(ctx context.Context) error {
 
 // leave is the part of closing that a failed node skips.
 func (n *Node) leave(ctx context.Context) error {
-	if n.IsLeader() && n.voters() > 1 {
+	if n.IsLeader() && len(n.voters()) > 1 {
 		if err := n.leadTransfer(ctx, ""); err != nil {
 			n.log.Warn().Err(err).Msg("leadership not transferred; the others elect a leader after their time-out")
 		}
@@ -283,5 +286,5 @@ func (n *Node) leave(ctx context.Context) error {
 			n.log.Warn().Err(err).Msg("no snapshot at the stop; the next start applies the log instead")
 		}
 	}
-	return n.dir.HighWater.Raise(n.AppliedIndex())
+	return n.writeMarks()
 }

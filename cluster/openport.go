@@ -53,10 +53,11 @@ type TLSConfig = nodeport.TLSConfig
 func (n *Node) startPort() {
 	n.net.Start(func(id string, term uint64) bool {
 		return n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term && n.knows(id)
-	})
+	}, n.mayElect)
 	n.onClose(func() error { n.links.Close(); return nil })
 	n.work.Go(n.refuseCopy)
 	n.work.Go(n.maintainMembership)
+	n.work.Go(n.exchangeNotes)
 	n.work.Go(n.watchMajority)
 	n.work.Go(func() {
 		select {

@@ -94,6 +94,9 @@ func (n *Node) handle(ctx context.Context, op byte, payload []byte, peer string)
 		return wire.AppendUvarint(wire.AppendUvarint(nil, mark.term), mark.index), err
 	case nodeport.OpAsk:
 		return n.answer(ctx, payload, peer)
+	case nodeport.OpWitness:
+		err := n.hearNote(peer, payload)
+		return n.noteFor(peer), err
 	case nodeport.OpFound:
 		return nil, n.answerFounder(payload, peer)
 	case nodeport.OpJoin:

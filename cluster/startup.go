@@ -27,6 +27,7 @@ func (n *Node) openStores() (datadir.Start, error) {
 	}
 	n.onClose(d.Close)
 	n.dir = d
+	n.openWitness()
 	d.Log.OnWrite = n.logWrites.add
 	return d.Start, n.cfg.checkPeers(&d.Start, n.log)
 }

@@ -138,6 +138,9 @@ func (n *Node) Ready() error {
 	if n.stalls.Load() > 0 {
 		return decision.Errorf(decision.KindUnavailable, "the disk with the log has not answered for %v", n.cfg.StallTimeout)
 	}
+	if n.IsLeader() && n.raft.CommitIndex() < n.stuck.Load() {
+		return decision.Errorf(decision.KindUnavailable, "this node leads, but no majority has stored its entries for %v: look at the disks of the others", n.cfg.WriteTimeout)
+	}
 	if n.Stale() {
 		return decision.Errorf(decision.KindUnavailable, "no leader is known%s", n.waitsFor())
 	}
@@ -181,6 +184,9 @@ func (n *Node) recorded() bool {
 
 // waitsFor is why this node is not a member yet, as the end of a message.
 func (n *Node) waitsFor() string {
+	if n.witness.Old() {
+		return ": " + n.witness.Problem(n.voters())
+	}
 	if waits := n.waits.Load(); waits != nil {
 		return ": " + *waits
 	}
@@ -199,12 +205,12 @@ func (n *Node) target() uint64 {
 	return 0
 }
 
-func (n *Node) voters() int {
-	count := 0
+// voters returns their ids.
+func (n *Node) voters() (ids []string) {
 	for _, s := range n.raft.GetConfiguration().Configuration().Servers {
 		if s.Suffrage == raft.Voter {
-			count++
+			ids = append(ids, string(s.ID))
 		}
 	}
-	return count
+	return ids
 }

@@ -33,6 +33,7 @@ import (
 //	LOCK        held by the process that runs the node
 //	node.json   which node the directory belongs to, see identity
 //	high-water  an index that this node has applied, see HighWater
+//	peer-marks  how far the other members had applied the log, see PeerMarks
 //	raft.db     the log, and Raft's term and vote
 //	snapshots/  see package snapshot
 //	restore.tmp a restore began; it is finished when node.json is there
@@ -41,6 +42,7 @@ const (
 	restoreName   = "restore.tmp"
 	IdentityName  = "node.json"
 	HighWaterName = "high-water"
+	PeerMarksName = "peer-marks"
 	SnapshotsName = "snapshots"
 
 	dirFormat = 1
@@ -52,6 +54,7 @@ var checksums = crc32.MakeTable(crc32.Castagnoli)
 type Dir struct {
 	Owner     *Owner
 	HighWater *HighWater
+	PeerMarks PeerMarks
 	Log       *logstore.Store
 	Snapshots *Snapshots
 	Start     Start // what the node starts from
@@ -80,7 +83,7 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Dir{lock: lock, visible: o.Visible}
+	d := &Dir{lock: lock, visible: o.Visible, PeerMarks: PeerMarks{path: filepath.Join(path, PeerMarksName)}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, d.Close())

@@ -107,7 +107,8 @@ const (
 	OpTerm     byte = 8 // nothing; answered with the term that the node is in, a uvarint
 	OpAsk      byte = 9 // a question of the application; answered with an answer
 
-	OpFound byte = 10 // a founding; answered with nothing
+	OpFound   byte = 10 // a founding; answered with nothing
+	OpWitness byte = 11 // a witness.Note; answered with one
 )
 
 // The op of a response.

@@ -68,6 +68,8 @@ type RaftTransport struct {
 
 	// leads: see start. It is nil until Raft runs.
 	leads atomic.Pointer[func(id string, term uint64) bool]
+	// mayElect: the same.
+	mayElect atomic.Pointer[func(candidate, peer string) bool]
 
 	mu      sync.Mutex
 	reached map[raft.ServerID]chan struct{} // closed at the next heartbeat's success
@@ -107,8 +109,10 @@ func NewTransport(p *Port, patience time.Duration, logger hclog.Logger) *RaftTra
 }
 
 // Start lets other nodes in, now that Raft runs. leads says whether this node leads in a
-// term and has id as a peer.
-func (t *RaftTransport) Start(leads func(id string, term uint64) bool) {
+// term and has id as a peer. mayElect says whether it may vote for a peer, or ask the peer for
+// its vote; the candidate is one of the two.
+func (t *RaftTransport) Start(leads func(id string, term uint64) bool, mayElect func(candidate, peer string) bool) {
+	t.mayElect.Store(&mayElect)
 	t.leads.Store(&leads)
 	t.Port.start()
 }
@@ -168,18 +172,25 @@ func (t *RaftTransport) forward() {
 // WithholdVote answers a request for a vote with no while this node has none, and says
 // whether it did.
 func (t *RaftTransport) WithholdVote(rpc raft.RPC) bool {
-	if !t.Port.self.NoVote.Load() {
-		return false
-	}
 	switch c := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
-		rpc.Respond(&raft.RequestVoteResponse{RPCHeader: c.RPCHeader, Term: c.Term}, nil)
+		if !t.hasVote(string(c.ID), string(c.ID)) {
+			rpc.Respond(&raft.RequestVoteResponse{RPCHeader: c.RPCHeader, Term: c.Term}, nil)
+			return true
+		}
 	case *raft.RequestPreVoteRequest:
-		rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: c.RPCHeader, Term: c.Term}, nil)
-	default:
-		return false
+		if !t.hasVote(string(c.ID), string(c.ID)) {
+			rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: c.RPCHeader, Term: c.Term}, nil)
+			return true
+		}
 	}
-	return true
+	return false
+}
+
+// hasVote says whether this node takes part in the election of a candidate, with a peer.
+func (t *RaftTransport) hasVote(candidate, peer string) bool {
+	mayElect := t.mayElect.Load()
+	return !t.Port.self.NoVote.Load() && mayElect != nil && (*mayElect)(candidate, peer)
 }
 
 // rejectPause is the longest wait before entries are sent again to a follower that answers but
@@ -306,12 +317,12 @@ func (t *RaftTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress)
 }
 
 // errNoVote prevents the election of a node without a vote: its log may lack what its id had
-// acknowledged with other data.
+// acknowledged with other data, or before its directory was put back.
 var errNoVote = errors.New("this node has no vote yet")
 
 // RequestVote implements raft.Transport.
 func (t *RaftTransport) RequestVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if t.Port.self.NoVote.Load() {
+	if !t.hasVote(t.Port.self.ID, string(id)) {
 		return errNoVote
 	}
 	return t.quick(id, at, func(to raft.ServerAddress) error { return t.NetworkTransport.RequestVote(id, to, args, resp) })
@@ -319,7 +330,7 @@ func (t *RaftTransport) RequestVote(id raft.ServerID, at raft.ServerAddress, arg
 
 // RequestPreVote implements raft.WithPreVote.
 func (t *RaftTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if t.Port.self.NoVote.Load() {
+	if !t.hasVote(t.Port.self.ID, string(id)) {
 		return errNoVote
 	}
 	return t.quick(id, at, func(to raft.ServerAddress) error { return t.NetworkTransport.RequestPreVote(id, to, args, resp) })

@@ -75,10 +75,11 @@ var may = map[string][]string{
 	"cluster/raftlogger":           {"cluster/logstore", "cluster/nodeport"},
 	"cluster/logtime":              {},
 	"cluster/members":              {"internal/decision", "internal/wire"},
+	"cluster/witness":              {"cluster/members", "internal/wire"},
 	"cluster/logstore":             {"internal/durable", "cluster/logentry", "cluster/members", "internal/decision"},
 	"cluster/nodeport":             {"cluster/logentry", "cluster/members", "internal/certificate", "internal/decision", "internal/wire"},
 	"cluster/commit":               {"cluster/logentry", "internal/decision"},
-	"cluster/datadir":              {"internal/durable", "cluster/logentry", "cluster/logstore", "cluster/members", "internal/decision", "internal/wire", "snapshot"},
+	"cluster/datadir":              {"internal/durable", "cluster/logentry", "cluster/logstore", "cluster/members", "cluster/witness", "internal/decision", "internal/wire", "snapshot"},
 	"actors":                       {"internal/attribution", "internal/decision", "internal/evidence", "internal/learn", "internal/learn/types", "internal/optimization"},
 	// What a client may set of a model, and what learners make of it.
 	"internal/modelconfig": {"internal/catalogue", "internal/decision", "internal/evidence", "internal/evolve", "internal/experiment", "internal/learn", "internal/learn/types"},

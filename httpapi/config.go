@@ -44,6 +44,8 @@ type Config struct {
 
 	// Starting says what a server does that has no engine yet; nil: nothing.
 	Starting func() Starting
+	// Preparing says why an open engine should get no traffic yet; nil: there is no reason.
+	Preparing func() error
 
 	// WrongKeyDelay is how long the answer to a wrong operator's key takes.
 	WrongKeyDelay time.Duration

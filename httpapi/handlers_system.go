@@ -57,7 +57,11 @@ func (s *Server) readyz(rq *request) error {
 	if what == "writes" {
 		ready = s.gate.TakesWrites
 	}
-	if err := ready(); err != nil {
+	err := ready()
+	if err == nil && s.cfg.Preparing != nil {
+		err = s.cfg.Preparing()
+	}
+	if err != nil {
 		return unavailable(err, "the node is not ready: "+asError(err).Msg)
 	}
 	return rq.reply(fasthttp.StatusOK, statusAnswer{"ready"})

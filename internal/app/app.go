@@ -44,6 +44,7 @@ type App struct {
 	// with Dev.
 	DevKey string
 
+	keyPending   atomic.Bool                  // see preparing
 	certificates atomic.Pointer[certificates] // nil until the engine is open
 	stop         context.CancelFunc           // of the background work
 	working      sync.WaitGroup
@@ -73,6 +74,8 @@ func Start(ctx context.Context, config Config, log zerolog.Logger) (_ *App, err 
 	if err != nil {
 		return nil, err
 	}
+	a.keyPending.Store(firstKey != "")
+	httpConfig.Preparing = a.preparing
 	backups, err := newBackups(&config)
 	if err != nil {
 		return nil, err

@@ -28,15 +28,25 @@ func (c *Config) bootstrapKey() (string, error) {
 	return keys[0], nil
 }
 
+// preparing holds /readyz back until the node has tried once to make the first key: scripts wait
+// for the one, and then use the other. A node that cannot write is not held back for longer.
+func (a *App) preparing() error {
+	if a.keyPending.Load() {
+		return decision.Errorf(decision.KindUnavailable, "it is making the first tenant's key")
+	}
+	return nil
+}
+
 // bootstrapInterval is how often a node without a leader tries again.
-const bootstrapInterval = time.Second
+const bootstrapInterval = 250 * time.Millisecond
 
 // bootstrap makes the first tenant and its admin's key once the cluster takes writes. A
 // tenant that has a key already stays as it is, and what was withdrawn does not return.
 func (a *App) bootstrap(ctx context.Context, key string) {
 	tenant := a.config.BootstrapTenant
+	defer a.keyPending.Store(false)
 	for {
-		made := false
+		made, serving := false, a.engine.Serving() == nil
 		why, err := a.engine.BootstrapWithdrawn(ctx, tenant, key)
 		if why != "" {
 			a.log.Info().Str("tenant", tenant).Msg("the bootstrap key is not made: " + why)
@@ -54,6 +64,9 @@ func (a *App) bootstrap(ctx context.Context, key string) {
 		case decision.KindOf(err) != decision.KindUnavailable && decision.KindOf(err) != decision.KindIndeterminate:
 			a.log.Error().Err(err).Str("tenant", tenant).Msg("the first tenant cannot be made")
 			return
+		}
+		if serving {
+			a.keyPending.Store(false)
 		}
 		select {
 		case <-time.After(bootstrapInterval):

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -27,11 +28,15 @@ func TestBootstrap(t *testing.T) {
 	c := newClient(t, a.URL(), key, "")
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	me, err := c.Me(ctx)
-	for err != nil && ctx.Err() == nil {
-		time.Sleep(10 * time.Millisecond)
-		me, err = c.Me(ctx)
+	for status := 0; status != http.StatusOK; time.Sleep(time.Millisecond) { // as a script waits
+		resp, err := http.Get(a.URL() + "/readyz")
+		if err != nil || ctx.Err() != nil {
+			t.Fatalf("got %v and status %d from /readyz", err, status)
+		}
+		resp.Body.Close()
+		status = resp.StatusCode
 	}
+	me, err := c.Me(ctx)
 	if me.TenantID == nil || *me.TenantID != "acme" || me.Role != "admin" {
 		t.Fatalf("Me() = %+v, %v, want the admin of acme", me, err)
 	}

@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io/fs"
 	"sync"
 	"time"
 
@@ -128,6 +130,8 @@ func (n *Node) raiseHighWater() {
 	switch {
 	case errors.Is(err, snapshot.ErrSync):
 		n.fail(err)
+	case errors.Is(err, fs.ErrNotExist):
+		n.fail(fmt.Errorf("the data directory %s is gone: %w", n.cfg.DataDir, err))
 	case err != nil:
 		n.log.Error().Err(err).Msg("high-water mark not written")
 	}

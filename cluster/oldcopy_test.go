@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 )
@@ -60,6 +61,20 @@ func TestOlderCopyDoesNotVote(t *testing.T) {
 	eventually(t, "a vote for n2", func() bool { return !c.nodes[1].witness.Old() })
 	c.kill(t, 0)
 	propose(t, c.nodes[c.leader(t)], "without n1")
+}
+
+// The log of a deleted directory is still open, and would take writes that no start can read.
+func TestDeletedDirectoryStopsTheNode(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t)
+	n := open(t, cfg, &counter{})
+	ready(t, n)
+	propose(t, n, "a")
+	must(t, os.RemoveAll(cfg.DataDir))
+	n.raiseHighWater()
+	if err := n.Err(); err == nil || !strings.Contains(err.Error(), "is gone") {
+		t.Errorf("got %v, want a node that stopped as its directory is gone", err)
+	}
 }
 
 // The volumes of all nodes are put back, each to another moment. They continue from the newest.

@@ -120,24 +120,46 @@ type VariantResult struct {
 	Excess uint64 `json:"excess,omitempty"`
 	// Value is nil unless a sample of some variant has a conversion value.
 	Value *VariantValue `json:"value,omitempty"`
+	// Late is nil unless some variant has a late answer.
+	Late *LateAnswers `json:"late,omitempty"`
 }
+
+// LateAnswers came after the reward windows of their decisions. They are not among the samples.
+type LateAnswers struct {
+	// Answers would have been the labels of their decisions. A no is left out where silence counted as one.
+	Answers   uint64 `json:"answers"`
+	Positives uint64 `json:"positives"`
+	// Value is the sum of the late conversion values, also of decisions that had their label in time.
+	Value float64 `json:"value"`
+	// Rate and Mean are the variant's rate and mean value with the late answers that have come so far.
+	Rate float64 `json:"rate"`
+	Mean float64 `json:"mean"`
+	// Warning says that late answers could change the comparison with the champion. Anytime then says
+	// only what holds with and without them, and the variant is not promoted.
+	Warning bool `json:"warning"`
+}
+
+// InDoubt reports whether late answers could change the verdict.
+func (v *VariantResult) InDoubt() bool { return v.Late != nil && v.Late.Warning }
 
 // Verdict compares a challenger with the champion in a few words. Where the experiment has values, it
 // is "better" or "worse" only if rate and value both show that.
 func (v *VariantResult) Verdict() string {
-	rate := v.Anytime.direction()
+	rate := v.Anytime.Direction()
 	switch {
 	case v.InsufficientData:
 		return "too few samples"
-	case v.Value == nil || v.Value.Anytime.direction() == rate:
+	case v.InDoubt():
+		return "late answers could change it"
+	case v.Value == nil || v.Value.Anytime.Direction() == rate:
 		return [...]string{"no difference yet", "better", "worse"}[rate]
 	}
 	return [...]string{"rate not decided", "higher rate", "lower rate"}[rate] + ", " +
-		[...]string{"value not decided", "earns more", "earns less"}[v.Value.Anytime.direction()]
+		[...]string{"value not decided", "earns more", "earns less"}[v.Value.Anytime.Direction()]
 }
 
-// direction is 0 without a conclusion, 1 for more than the champion, 2 for less.
-func (a *Anytime) direction() int {
+// Direction is 0 without a conclusion, 1 for more than the champion, 2 for less.
+func (a *Anytime) Direction() int {
 	switch {
 	case a == nil || !a.Conclusive:
 		return 0

@@ -7,6 +7,8 @@ type MonitoringFigures struct {
 	Positives uint64   `json:"positives"`
 	Rate      *float64 `json:"rate"`   // null without a response
 	Served    uint64   `json:"served"` // scores
+	// LatePositives came after their reward windows.
+	LatePositives uint64 `json:"latePositives,omitempty"`
 	// Of the scores that an outcome followed:
 	Joined          uint64   `json:"joined"`
 	JoinedPositives uint64   `json:"joinedPositives"`

@@ -617,7 +617,7 @@ paths:
       description: The rules that models break now, by model. Paused and archived models have none. An alert that was put off has `snoozedUntil`.
       parameters:
         - {name: modelId, in: query, schema: {type: string, maxLength: 255}}
-        - {name: rule, in: query, schema: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing]}}
+        - {name: rule, in: query, schema: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing, answers_late]}}
         - {name: severity, in: query, schema: {type: string, enum: [info, warning, critical]}}
         - {name: state, in: query, description: "those that stand, the newest 20 of each model that were closed, or both", schema: {type: string, enum: [open, closed, all], default: open}}
         - {$ref: "#/components/parameters/Limit"}
@@ -6628,6 +6628,7 @@ components:
         responses: {type: integer, format: int64, description: "outcomes with a label that name the model, or that name none and followed a score it served; recorded silence is a no, also if the model does not learn from it"}
         positives: {type: integer, format: int64}
         rate: {type: [number, "null"], format: double}
+        latePositives: {type: integer, format: int64, description: "yeses that came after the reward windows of their decisions, by the day of their arrival; absent: none"}
         served: {type: integer, format: int64, description: scores}
         joined: {type: integer, format: int64, description: "scores that an outcome followed, in the sample of customers that the nodes keep"}
         joinedPositives: {type: integer, format: int64}
@@ -6649,7 +6650,7 @@ components:
         snoozedUntil: {type: [string, "null"], format: date-time, description: when an alert that was put off is due again; null when it is not put off}
         snoozedBy: {type: string, description: who put it off}
         modelId: {type: string}
-        rule: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing]}
+        rule: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing, answers_late]}
         severity: {type: string, enum: [info, warning, critical]}
         threshold: {type: number, format: double}
         goodWhen: {type: string}
@@ -6955,6 +6956,18 @@ components:
         excess: {type: integer, format: int64, description: "outcomes that are not among the samples, because their customers answered far more often than others; absent: none"}
         anytime: {$ref: "#/components/schemas/AnytimeComparison"}
         value: {$ref: "#/components/schemas/VariantValue"}
+        late: {$ref: "#/components/schemas/LateAnswers"}
+    LateAnswers:
+      type: object
+      description: "answers that came after the reward windows of their decisions, and are not among the samples; absent unless some variant has one"
+      required: [answers, positives, value, rate, mean, warning]
+      properties:
+        answers: {type: integer, format: int64, description: "those that would have been the label of their decision; a no is left out where silence counted as one"}
+        positives: {type: integer, format: int64}
+        value: {type: number, format: double, description: "sum of the late conversion values, also of decisions that had their label in time"}
+        rate: {type: number, format: double, description: the variant's rate with the late answers that have come so far}
+        mean: {type: number, format: double, description: the variant's mean value with them}
+        warning: {type: boolean, description: "late answers could change the comparison with the champion. anytime then says only what holds with and without them, and autoPromote does not promote the variant"}
     VariantValue:
       type: object
       description: "what a variant earns; absent unless a sample of some variant has a conversionValue. anytime bounds this uplift, and is absent for the champion and where there is nothing to compare. autoPromote wants it conclusive and above 0"

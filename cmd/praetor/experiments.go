@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/praetor-engine/praetor/api"
@@ -167,6 +168,9 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 	if err := printTable(w, titles[:columns], rows); err != nil {
 		return err
 	}
+	if err := printLate(w, r.Variants); err != nil {
+		return err
+	}
 	open := uint64(0)
 	for _, v := range r.Variants {
 		open += v.Open
@@ -200,4 +204,22 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 		})
 	}
 	return printTable(w, []string{"VARIANT", "REQUESTS", "MEAN", "SD", "DIFFERENCE", "ABSOLUTE", "PSI"}, rows)
+}
+
+func printLate(w io.Writer, variants []api.VariantResult) error {
+	var rows [][]string
+	for _, v := range variants {
+		if l := v.Late; l != nil {
+			rows = append(rows, []string{v.Variant, strconv.FormatUint(l.Positives, 10), fmt.Sprintf("%.2f", l.Value), decimal(&l.Rate), decimal(&l.Mean)})
+		}
+	}
+	if rows == nil {
+		return nil
+	}
+	fmt.Fprintln(w, "\nanswers after the reward window, which are not in the figures above:")
+	err := printTable(w, []string{"VARIANT", "POSITIVES", "VALUE", "RATE WITH THEM", "MEAN VALUE WITH THEM"}, rows)
+	if slices.ContainsFunc(variants, func(v api.VariantResult) bool { return v.InDoubt() }) {
+		fmt.Fprintln(w, "they COULD CHANGE the verdict: make the reward window longer, and start a new experiment")
+	}
+	return err
 }

@@ -25,3 +25,14 @@ func TestResultsNameRateAndValueWhereTheyDisagree(t *testing.T) {
 		}
 	}
 }
+
+func TestResultsWarnOfLateAnswers(t *testing.T) {
+	var out strings.Builder
+	v := api.VariantResult{Variant: "next", Late: &api.LateAnswers{Positives: 85, Value: 3180, Rate: 0.1, Mean: 3.79, Warning: true}}
+	err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Variants: []api.VariantResult{v}})
+	for _, want := range []string{"late answers could change it", "next 85 3180.00 0.1000 3.7900", "COULD CHANGE the verdict"} {
+		if got := strings.Join(strings.Fields(out.String()), " "); err != nil || !strings.Contains(got, want) {
+			t.Errorf("got %q, %v, want %q", got, err, want)
+		}
+	}
+}

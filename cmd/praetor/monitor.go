@@ -122,6 +122,9 @@ func (c *modelsMonitor) Run(ctx limited, env *environment, engine *client.Client
 	if err := printTable(env.out, titles, rows); err != nil {
 		return err
 	}
+	if n := m.Total.LatePositives; n > 0 {
+		fmt.Fprintf(env.out, "\n%d yeses came after the reward window\n", n)
+	}
 	if err := printBandit(env, m.ModelType, m.Bandit); err != nil {
 		return err
 	}

@@ -79,6 +79,7 @@ type experimentRecord struct {
 	customers *experiment.Customers
 	plan      *experiment.Plan
 	recount   *recount // nil before the first change of the split
+	clientIDs bool     // an outcome was joined to a decision of its models by a client's id
 }
 
 // formerSplit is a split that another one has replaced.
@@ -458,7 +459,7 @@ func (c *Catalogue) Unassigned(tenantID, id string, hashes []uint64) (fresh []ui
 // counts at once.
 func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, now decision.Time) {
 	t, labels, earns := c.tenants[tenantID], Labels(o), c.earns(o)
-	if t == nil || !labels && !earns || o.Provisional || o.Lost() {
+	if t == nil || o.Provisional || o.Lost() {
 		return
 	}
 	decided, known := o.DecidedAt()
@@ -470,6 +471,10 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 		decided = decision.Time(o.At)
 	}
 	for _, x := range t.active {
+		x.clientIDs = x.clientIDs || o.Decided != 0 && c.settings.Level >= levelLate && x.Uses(o.ModelID)
+		if !labels && !earns || x.forgot(o) {
+			continue
+		}
 		if i, hash := x.placeOf(o); i >= 0 && decided/1000 >= x.from/1000 && x.recount.counts(hash, decided, known, window) { // ids of decisions have their second
 			if labels {
 				x.tallies[i].Add(hash, o.Class == decision.Positive, int64(decided), int64(window), int64(now))

@@ -38,6 +38,8 @@ type experimentDocument struct {
 	From       decision.Time `json:"from,omitempty"`
 	Open       []byte        `json:"open,omitempty"`   // of the tallies: outcomes that wait
 	Values     []byte        `json:"values,omitempty"` // of the tallies, if one has conversion values
+	Late       []byte        `json:"late,omitempty"`   // of the tallies, if one has late answers
+	ClientIDs  bool          `json:"clientIds,omitempty"`
 
 	RecountedAt decision.Time `json:"recountedAt,omitempty"`
 }
@@ -68,15 +70,20 @@ func (c *Catalogue) CaptureExperiments() ExperimentsCapture {
 func (x *experimentRecord) capture() capturedExperiment {
 	d := experimentDocument{
 		TenantID: x.tenantID, Experiment: x.Experiment, Sequence: x.sequence, Revision: x.revision, Crowned: x.crowned,
-		Keys: x.keys, Earlier: x.earlier, Unkept: x.overflow, From: x.from,
+		Keys: x.keys, Earlier: x.earlier, Unkept: x.overflow, From: x.from, ClientIDs: x.clientIDs,
 	}
-	var tallies, values []byte
-	valued := false
+	var tallies, values, late []byte
+	valued, anyLate := false, false
 	for _, t := range x.tallies {
 		d.Variants, tallies, d.Open = append(d.Variants, t.variant), t.Append(tallies), t.AppendOpen(d.Open)
 		var has bool
 		values, has = t.AppendValues(values)
 		valued = valued || has
+		late, has = t.AppendLate(late)
+		anyLate = anyLate || has
+	}
+	if anyLate {
+		d.Late = late
 	}
 	if valued {
 		d.Values = values
@@ -158,7 +165,7 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 	for _, variant := range d.Variants {
 		tallies = append(tallies, tally{variant, experiment.ReadTally(r)})
 	}
-	if err := cmp.Or(readEach(tallies, d.Open, tally.ReadOpen), readEach(tallies, d.Values, tally.ReadValues)); err != nil {
+	if err := cmp.Or(readEach(tallies, d.Open, tally.ReadOpen), readEach(tallies, d.Values, tally.ReadValues), readEach(tallies, d.Late, tally.ReadLate)); err != nil {
 		return fmt.Errorf("experiment %q: %w", d.Experiment.ID, err)
 	}
 	keeps, customers := experiment.ReadKeeps(r), experiment.ReadCustomers(r)
@@ -189,6 +196,7 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 	x := &experimentRecord{
 		Experiment: d.Experiment, tenantID: d.TenantID, sequence: d.Sequence, revision: d.Revision, crowned: d.Crowned,
 		keys: d.Keys, earlier: d.Earlier, overflow: d.Unkept, sticky: sticky, customers: customers, tallies: tallies, from: d.From,
+		clientIDs: d.ClientIDs,
 	}
 	if x.running() && t.lacks(&x.Definition) {
 		return fmt.Errorf("experiment %q is %s without all its models", x.ID, x.Status)

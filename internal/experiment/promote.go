@@ -19,8 +19,8 @@ type PromotionInput struct {
 // allows for looking all the time,
 // by 5 % of the champion's rate or more, with an AUC that is promoteThreshold
 // higher where both are known. Where the experiment has conversion values, the same test
-// must show that the challenger earns more. Of several the one with the highest rate, of equal
-// ones the first.
+// must show that the challenger earns more. Late answers must not put that in doubt. Of several
+// the one with the highest rate, of equal ones the first.
 func (d *Definition) Promote(r *Results, s PromotionInput) *VariantResult {
 	if !d.AutoPromote || r.SRM.Warning || d.Status != StatusActive || s.StartedAt == 0 ||
 		s.Now-max(s.StartedAt, r.CountedSince) < int64(d.PromoteAfterDays)*dayMillis {
@@ -29,7 +29,7 @@ func (d *Definition) Promote(r *Results, s PromotionInput) *VariantResult {
 	var best *VariantResult
 	for i := range r.Variants {
 		v := &r.Variants[i]
-		if v.Variant == Champion || v.Variant == Holdout || !wins(v) || !earnsMore(v) || !d.gains(v.ModelID, s) {
+		if v.Variant == Champion || v.Variant == Holdout || v.InDoubt() || !wins(v) || !earnsMore(v) || !d.gains(v.ModelID, s) {
 			continue
 		}
 		if best == nil || v.Rate > best.Rate {

@@ -30,6 +30,7 @@ type Count struct {
 	// The dispersions of the numbers of samples and of positive ones, of Tally; 0 is 1.
 	dispersion, positiveDispersion float64
 	earned                         earnings
+	late                           *lateCount // nil unless a variant has a late answer
 }
 
 // effect returns the design effect: the factor between the variance of the rate and
@@ -101,6 +102,9 @@ func (p *Plan) Evaluate(counts []Count) Results {
 				}
 			}
 		}
+	}
+	if base.late != nil {
+		p.doubt(&results, counts)
 	}
 	return results
 }

@@ -24,8 +24,9 @@ type Tally struct {
 	mu      sync.Mutex
 	counted groups
 	open    []openOutcomes // those that wait, by time
-	// The binary forms of counted, nil when it was changed since.
-	encoded, encodedValues []byte
+	late    lateOutcomes
+	// The binary forms of counted and late, nil when it was changed since.
+	encoded, encodedValues, encodedLate []byte
 }
 
 // openOutcomes are those that count from a time on, in Unix milliseconds.
@@ -138,16 +139,27 @@ func (g *groups) merge(other *groups) {
 }
 
 // Counts returns what counts at the time now, of variants that are to be compared.
+func Counts(now int64, tallies ...*Tally) []Count {
+	all, open := make([]groups, len(tallies)), make([]uint64, len(tallies))
+	for i, t := range tallies {
+		all[i], open[i] = t.at(now)
+	}
+	counts := countsOf(all)
+	for i := range counts {
+		counts[i].Open = open[i]
+	}
+	countLate(counts, all, tallies)
+	return counts
+}
+
+// countsOf returns the counts of the variants' groups.
 //
 // All have one limit for heavy customers, or their rates would be those of different kinds of
 // customers. None has a design effect below that of the largest: a small variant may by chance have
 // few of the heavy customers, and its own outcomes do not show that.
-func Counts(now int64, tallies ...*Tally) []Count {
-	counts, all := make([]Count, len(tallies)), make([]groups, len(tallies))
+func countsOf(all []groups) []Count {
+	counts := make([]Count, len(all))
 	most, largest := uint64(0), 0
-	for i, t := range tallies {
-		all[i], counts[i].Open = t.at(now)
-	}
 	if slices.ContainsFunc(all, groups.uneven) {
 		for i := range all {
 			most = max(most, all[i].limit())
@@ -172,14 +184,7 @@ func Counts(now int64, tallies ...*Tally) []Count {
 func (t *Tally) at(now int64) (g groups, open uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if g = t.counted; g.by != nil {
-		own := *g.by
-		g.by = &own
-	}
-	if g.values != nil {
-		own := *g.values
-		g.values = &own
-	}
+	g = t.counted.clone()
 	for i := range t.open {
 		if o := &t.open[i]; o.until > now {
 			open += o.samples
@@ -188,6 +193,18 @@ func (t *Tally) at(now int64) (g groups, open uint64) {
 		}
 	}
 	return g, open
+}
+
+func (g groups) clone() groups {
+	if g.by != nil {
+		own := *g.by
+		g.by = &own
+	}
+	if g.values != nil {
+		own := *g.values
+		g.values = &own
+	}
+	return g
 }
 
 // dispersion returns the variance of a number of samples over that of independent ones, by its

@@ -21,12 +21,19 @@ const (
 
 // AddValue adds a conversion value to a sample, which Add counts with the same arguments.
 func (t *Tally) AddValue(customer uint64, value float64, decided, window, now int64) {
-	if !(math.Abs(value) >= minValue) {
+	if value = bounded(value); value == 0 {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.groupsOf(decided, window, now).addValue(int(hash.Mix(customer)%tallyGroups), min(max(value, -maxValue), maxValue))
+	t.groupsOf(decided, window, now).addValue(int(hash.Mix(customer)%tallyGroups), value)
+}
+
+func bounded(value float64) float64 {
+	if !(math.Abs(value) >= minValue) {
+		return 0
+	}
+	return min(max(value, -maxValue), maxValue)
 }
 
 func (g *groups) addValue(i int, value float64) {
@@ -72,24 +79,31 @@ func (c Count) meanValue() float64 { return c.earned.sum / float64(max(c.Samples
 
 // valueAgainst compares the mean value of a sample with that of the base, by the test of anytime.
 // It expects differences of effectScale times the mean. There is no interval without samples or values.
-//
-// Values are skewed. A small variant may by chance have none of the large ones, and its own variance
-// does not show that. So a sample of each variant has at least the variance of both together. One more
-// customer who differs by the mean is added, or values that are all equal would have no variance.
 func (c Count) valueAgainst(base Count, level float64) *api.VariantValue {
 	r := &api.VariantValue{Mean: c.meanValue(), Uplift: c.meanValue() - base.meanValue()}
 	if c.Samples == 0 || base.Samples == 0 || !c.valued() && !base.valued() {
 		return r
 	}
+	variance, scale := c.valueVariance(base)
+	a := mixture(r.Uplift, variance, effectScale*scale, level, min(c.Samples, base.Samples))
+	r.Anytime = &a
+	return r
+}
+
+// valueVariance returns the variance of the difference of two mean values, and the size of a sample's
+// value. Both variants must have samples.
+//
+// Values are skewed. A small variant may by chance have none of the large ones, and its own variance
+// does not show that. So a sample of each variant has at least the variance of both together. One more
+// customer who differs by the mean is added, or values that are all equal would have no variance.
+func (c Count) valueVariance(base Count) (variance, scale float64) {
 	both := float64(c.Samples + base.Samples)
 	scale, pooled := (c.earned.size+base.earned.size)/both, (c.earned.variance+base.earned.variance)/both
-	variance := func(c Count) float64 {
+	of := func(c Count) float64 {
 		n, customer := float64(c.Samples), scale*max(c.dispersion, 1)
 		return (max(c.earned.variance, pooled*n) + customer*customer) / (n * n)
 	}
-	a := mixture(r.Uplift, variance(c)+variance(base), effectScale*scale, level, min(c.Samples, base.Samples))
-	r.Anytime = &a
-	return r
+	return of(c) + of(base), scale
 }
 
 // AppendValues appends the binary form of the values: of those that count, then of those that wait,

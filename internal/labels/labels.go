@@ -142,6 +142,16 @@ func (t *tenant) find(o *decision.Outcome) (*answered, uint64) {
 	return nil, further
 }
 
+// First returns when the first outcome of an outcome's decision was added, 0 if none is remembered.
+func (m *Memory) First(tenantNumber uint32, o *decision.Outcome) decision.Time {
+	if t := m.tenants[tenantNumber]; t != nil {
+		if a, _ := t.find(o); a != nil {
+			return a.at
+		}
+	}
+	return 0
+}
+
 // AnsweredEarly reports whether the decision of a provisional silence has an answer that did not know
 // of it. An answer that knew has taken the silence back, even if it came first in the log.
 func (m *Memory) AnsweredEarly(tenantNumber uint32, o *decision.Outcome) bool {

@@ -16,6 +16,9 @@ var offerCommands = []declared{
 // the silence of its decision counted before, an answer takes its place.
 func (m *Machine) count(ctx *entryContext, t *tenantRuntime, o *decision.Outcome, impression bool) {
 	m.Catalogue.CountOutcome(t.ID, o, m.silenceWindow(t, o), ctx.at)
+	if !o.Joined && o.DecisionID != "" {
+		m.countLate(ctx, t, o)
+	}
 	if o.CountedAlready(m.followsImpressions()) {
 		return
 	}
@@ -31,6 +34,15 @@ func (m *Machine) count(ctx *entryContext, t *tenantRuntime, o *decision.Outcome
 		m.Catalogue.EachTrial(t.ID, o, func(experimentID, variant string) {
 			m.Trials.Answer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At), ctx.at)
 		})
+	}
+}
+
+func (m *Machine) countLate(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) {
+	window := func(id string) (decision.Time, bool) {
+		return m.Directory.silent.Window(id, t.models[id].spec), m.Directory.silent.Has(t.ID, t.models[id].spec.Family)
+	}
+	if id := m.Catalogue.CountLate(t.ID, catalogue.Unjoined{Outcome: o, First: m.Labels.First(t.Ordinal, o), Now: ctx.at}, window); id != "" {
+		m.Monitor.Late(t.ID, t.models[id].ID, ctx.at) // the outcome's own text is part of the log entry
 	}
 }
 

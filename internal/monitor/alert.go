@@ -30,6 +30,7 @@ const (
 	RuleCollapsed     = "bandit_collapsed"
 	RuleConverged     = "bandit_converged"
 	RuleImpressions   = "impressions_missing"
+	RuleLate          = "answers_late"
 )
 
 // Rule says what is looked at, and when it is good. Audit entries and events have its
@@ -67,6 +68,8 @@ const (
 	responsesDrop   = 0.2
 	leastUnshown    = 20   // yeses to offers without an impression, in a week
 	unshownShare    = 0.02 // of all yeses
+	leastLate       = 20   // yeses after their reward windows, in a week
+	lateShare       = 0.2  // of the yeses in the figures
 	driftsGoodFor   = 3    // days
 	alertsPerInputs = 20
 )
@@ -82,6 +85,7 @@ var Rules = []Rule{
 	{RuleCollapsed, Warning, leastEntropy, "a bandit's choices are spread over its arms: their entropy is 0.2 or more of the greatest there could be", "the entropy of a day's choices is below 0.2 though the evidence has not settled which arm is best"},
 	{RuleConverged, Info, surelyBest, "a bandit goes on learning which arm is best", "one arm is the best with a probability of 0.99, or choosing it loses at most 0.5 % of its rate: the test is over"},
 	{RuleImpressions, Warning, leastUnshown, "offers that are shown and not first have an impression", "20 yeses of a week, and 2 % of all, were to such offers without an impression: they get the yeses and the first offer the silence"},
+	{RuleLate, Warning, leastLate, "yeses come within the reward window", "20 yeses of a week came after the reward window, and at least one for every five yeses in the figures"},
 }
 
 func rule(name string) Rule {
@@ -120,6 +124,7 @@ func (l *Life) Alerts(model string, now decision.Time) []Alert {
 		{RuleScorePSI, (*Life).scoresShifted, "the PSI of the served scores is %.3f"},
 		{RuleResponsesDrop, (*Life).responsesDropped, "responses changed by −%.0f %% on the week before"},
 		{RuleImpressions, (*Life).impressionsMissing, "at least %.0f yeses of the last 7 days were to an offer that was not first, so the order is learned wrongly; report an impression of each offer that is shown"},
+		{RuleLate, (*Life).answersLate, "%.0f yeses of the last 7 days came after the reward window, so rates may be too low; make learningConfig.reward.window longer"},
 	} {
 		value, broken := c.breaks(l, today)
 		if !broken {
@@ -184,6 +189,11 @@ func (l *Life) oneClass(date Date) (responses float64, broken bool) {
 func (l *Life) impressionsMissing(date Date) (yeses float64, broken bool) {
 	s := l.sum(date-weekDays+1, date)
 	return float64(s.Unshown), s.Unshown >= leastUnshown && float64(s.Unshown) >= unshownShare*float64(s.Positives)
+}
+
+func (l *Life) answersLate(date Date) (yeses float64, broken bool) {
+	s := l.sum(date-weekDays+1, date)
+	return float64(s.Late), s.Late >= leastLate && float64(s.Late) >= lateShare*float64(s.Positives)
 }
 
 // WithOnlyYeses adds one_class to a model's alerts if it has learned from many positives and no negative.

@@ -15,11 +15,13 @@ import (
 //
 // A store in which an alert is snoozed has version 2, where each alert ends with its snooze:
 // builds that do not know them write the same as this one as long as there are none.
-// Version 3 also has Day.Unshown after each day; it is written only where one is not 0.
+// Version 3 also has Day.Unshown after each day; it is written only where one is not 0. So is version 4,
+// which adds Day.Late.
 const (
 	storeVersion   = 1
 	snoozedVersion = 2
 	unshownVersion = 3
+	lateVersion    = 4
 )
 
 // The encoded sizes of the smallest of each.
@@ -51,11 +53,14 @@ func (c *Capture) version() byte {
 	version := byte(storeVersion)
 	for _, models := range c.lives {
 		for _, l := range models {
+			if slices.ContainsFunc(l.Days, func(d *Day) bool { return d.Late != 0 }) {
+				return lateVersion
+			}
 			if slices.ContainsFunc(l.Days, func(d *Day) bool { return d.Unshown != 0 }) {
-				return unshownVersion
+				version = unshownVersion
 			}
 			if slices.ContainsFunc(l.Open, func(s AlertRecord) bool { return s.SnoozedUntil != 0 }) {
-				version = snoozedVersion
+				version = max(version, snoozedVersion)
 			}
 		}
 	}
@@ -78,6 +83,9 @@ func (l *Life) append(b []byte, version byte) []byte {
 	for _, d := range l.Days {
 		if b = d.append(b); version >= unshownVersion {
 			b = wire.AppendUvarint(b, d.Unshown)
+		}
+		if version >= lateVersion {
+			b = wire.AppendUvarint(b, d.Late)
 		}
 	}
 	for _, list := range [][]AlertRecord{l.Open, l.Closed} {
@@ -137,8 +145,8 @@ func (h *Histogram) append(b []byte) []byte {
 func Read(s string) (*Capture, error) {
 	r := wire.NewReader(s)
 	version := r.Byte()
-	if version < storeVersion || version > unshownVersion {
-		r.Fail("want a store of version %d to %d, got %d", storeVersion, unshownVersion, version)
+	if version < storeVersion || version > lateVersion {
+		r.Fail("want a store of version %d to %d, got %d", storeVersion, lateVersion, version)
 	}
 	c := &Capture{lives: map[string]map[string]*Life{}}
 	for range r.Count(minTenant) {
@@ -165,6 +173,9 @@ func readLife(r *wire.Reader, model string, version byte) *Life {
 		d := readDay(r)
 		if version >= unshownVersion {
 			d.Unshown = r.Uvarint()
+		}
+		if version >= lateVersion {
+			d.Late = r.Uvarint()
 		}
 		if i > 0 && d.Date <= l.Days[i-1].Date {
 			r.Fail("want days in order, got %v after %v", d.Date, l.Days[i-1].Date)

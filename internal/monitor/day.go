@@ -21,6 +21,7 @@ type Day struct {
 	Responses uint64
 	Positives uint64 // of the responses
 	Unshown   uint64 // of the positives, see Store.Unshown
+	Late      uint64 // yeses that came after their reward windows
 	Scores    Histogram
 	// Joined are the scores that an outcome followed, by its label: those of
 	// negative ones, those of positive ones.
@@ -47,6 +48,7 @@ func (d *Day) add(o *Day) {
 	d.Responses += o.Responses
 	d.Positives += o.Positives
 	d.Unshown += o.Unshown
+	d.Late += o.Late
 	d.Scores.Merge(&o.Scores)
 	for i := range d.Joined {
 		d.Joined[i].Merge(&o.Joined[i])

@@ -99,7 +99,7 @@ func (l *Life) Line(days int, now decision.Time) Line {
 func (l *Life) figures(s *Day, psiFrom, psiTo Date) Figures {
 	negatives, positives := &s.Joined[0], &s.Joined[1]
 	f := Figures{
-		Responses: s.Responses, Positives: s.Positives, Served: s.Scores.Total(),
+		Responses: s.Responses, Positives: s.Positives, LatePositives: s.Late, Served: s.Scores.Total(),
 		JoinedPositives: positives.Total(), Calibration: Calibration(positives, negatives),
 	}
 	f.Joined = f.JoinedPositives + negatives.Total()

@@ -14,3 +14,15 @@ func TestUnshownYesesAreStored(t *testing.T) {
 		t.Errorf("Read() = %+v, %v, want the same store with 2 yeses", c, err)
 	}
 }
+
+func TestLateYesesAreStored(t *testing.T) {
+	const now = 1_700_000_000_000
+	b := NewStore()
+	b.Late("t", "m", now)
+	b.Unshown("t", "other", now, now, true)
+	form := string(b.Capture().Append(nil))
+	c, err := Read(form)
+	if err != nil || c.lives["t"]["m"].Days[0].Late != 1 || string(c.Append(nil)) != form {
+		t.Errorf("got %+v, %v, want the same store with one late yes", c, err)
+	}
+}

@@ -154,6 +154,13 @@ func (b *Store) Unshown(tenant, model string, at, now decision.Time, positive bo
 	}
 }
 
+// Late counts a yes that came now, after its decision's reward window.
+func (b *Store) Late(tenant, model string, now decision.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.day(b.life(tenant, model, now), DateOf(now), now).Late++
+}
+
 // Unrespond takes back a response that was not positive.
 func (b *Store) Unrespond(tenant, model string, at, now decision.Time) {
 	b.mu.Lock()

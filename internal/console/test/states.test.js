@@ -159,6 +159,16 @@ state("a test has no winner where rate and value disagree", async ({ api, says }
   await says("today", /Dear earns more/);
 });
 
+state("a test has no loser where late answers could change that", async ({ api, says }) => {
+  const { id, ids } = await experiment(api, { Old: 30, Slow: 5, Same: 30 }, 700);
+  // A value that follows the label of a decision that no node remembers is late.
+  for (const [outcome, conversionValue] of [["dismiss"], ["accept", 10]]) {
+    await api("POST", "v1/respond/bulk", { outcomes: await times(200, (i) => ({ decisionId: `d${i}`, customerId: `late-${i}`, modelId: ids[1], outcome, conversionValue })) });
+  }
+  const text = await says(`tests/${id}`, /Not decided: late answers could change the result/, /matter for Slow/, /no, late answers could change it/, /value 2\.22/);
+  assert.doesNotMatch(text, /you may stop|worse/);
+});
+
 state("paused models need somebody, and few answers show nothing", async ({ api, says }) => {
   const { id, ids } = await experiment(api, { Old: 1, New: 20, Third: 1 }, 20);
   for (const model of ids.slice(0, 2)) await api("PUT", `v1/algorithm-models/${model}`, { status: "paused" });

@@ -41,12 +41,12 @@ interface Named { results: any; names: Map<string, string> }
 function Variants({ results, names, champion: now }: Named & { champion?: string }) {
   const counted = results.variants.filter((v: any) => v.samples), trusted = !results.srm.warning && !results.mixedSplits;
   const fewOfChampion = results.variants.some((v: any) => v.variant === "__champion__" && v.insufficientData);
-  const valued = results.variants.some((v: any) => v.value);
+  const valued = results.variants.some((v: any) => v.value), late = results.variants.some((v: any) => v.late);
   const max = niceMax(Math.max(...counted.map((v: any) => v.ciUpper), 0.01));
   return (
     <Scroll label="Variants">
       <table>
-        <thead><tr><th scope="col">Variant</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Accepted</th><th scope="col" class="chart"><span class="sr">Range</span>{counted.length > 0 && <Scale max={max} />}</th><th scope="col" class="n">Points to champion</th>{valued && <th scope="col" class="n">Value of an answer</th>}{valued && <th scope="col" class="n">Value to champion</th>}<th scope="col">Decided?</th></tr></thead>
+        <thead><tr><th scope="col">Variant</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Accepted</th><th scope="col" class="chart"><span class="sr">Range</span>{counted.length > 0 && <Scale max={max} />}</th><th scope="col" class="n">Points to champion</th>{valued && <th scope="col" class="n">Value of an answer</th>}{valued && <th scope="col" class="n">Value to champion</th>}{late && <th scope="col" class="n">Late yeses</th>}<th scope="col">Decided?</th></tr></thead>
         <tbody>{results.variants.map((v: any) => {
           const champion = v.variant === "__champion__", a = v.anytime, name = names.get(v.modelId);
           return (
@@ -58,12 +58,14 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
               <td class="n">{champion || !v.samples ? "" : a.lower <= -1 && a.upper >= 1 ? "–" : `${points(a.lower)} to ${points(a.upper)}`}</td>
               {valued && <td class="n strong">{v.samples ? amount(v.value.mean) : "–"}</td>}
               {valued && <td class="n">{v.value.anytime && [v.value.anytime.lower, v.value.anytime.upper].map((end) => (end > 0 ? "+" : "") + amount(end)).join(" to ")}</td>}
-              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
+              {late && <td class="n">{v.late && <span>{num(v.late.positives)} <small>with them {pct(v.late.rate)}{v.late.mean !== 0 && `, value ${amount(v.late.mean)}`}</small></span>}</td>}
+              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : v.late?.warning ? "no, late answers could change it" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
             </tr>
           );
         })}</tbody>
       </table>
-      {!valued && <p class="quiet">If your application ranks offers by value, a variant with fewer yeses may earn more. Send a conversionValue with each yes to compare that.</p>}
+      {!valued && !results.variants.some((v: any) => v.late?.value) && <p class="quiet">If your application ranks offers by value, a variant with fewer yeses may earn more. Send a conversionValue with each yes to compare that.</p>}
+      {late && <p class="quiet">Late answers came after the reward window. They are in no other column, and more may still come.</p>}
       {results.countedSince && <p class="quiet">Counted since {day(results.countedSince)}, when the split was changed.</p>}
       {results.variants.some((v: any) => v.open > 0) && <p class="quiet">Open answers count when the reward windows of their decisions are over: until then nobody knows who will not answer.</p>}
     </Scroll>

@@ -20,12 +20,12 @@ export function useNames(family?: string | null): Map<string, string> {
 const direction = (anytime: any): number => (anytime?.conclusive ? Math.sign(anytime.lower) : 0);
 
 /** The direction of a variant's rate. Where the test has values, they must show the same. */
-const agreed = (v: any): number => (!v.value || direction(v.value.anytime) === direction(v.anytime) ? direction(v.anytime) : 0);
+const agreed = (v: any): number => (!v.late?.warning && (!v.value || direction(v.value.anytime) === direction(v.anytime)) ? direction(v.anytime) : 0);
 
 /** What rate and value show if that is not the same, else nothing. */
 export function disagreement(v: any): string {
   const rate = direction(v.anytime), value = direction(v.value?.anytime);
-  if (!v.value || rate === value) return "";
+  if (!v.value || rate === value || v.late?.warning) return "";
   const accepted = `is accepted ${rate > 0 ? "more" : "less"}`, earns = `earns ${value > 0 ? "more" : "less"}`;
   return !value ? `${accepted}; what it earns is not decided` : rate ? `${earns}, but ${accepted}` : `${earns}; its rate is not decided`;
 }
@@ -45,12 +45,20 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   const mixed = challengers.filter(disagreement).sort((a: any, b: any) => b.value.mean - a.value.mean);
   const earned = (vs: any[]): string => (champion?.value ? ` An answer earns ${list(vs.map((v) => amount(v.value.mean)))} against the champion's ${amount(champion.value.mean)}.` : "");
   const yesesOnly = champion?.value ? "" : " This counts yeses, not what they are worth.";
+  const doubted = challengers.filter((v: any) => v.late?.warning);
   const others = (vs: any[]): string => vs.map((v) => ` ${name(v)} ${disagreement(v)}.`).join("") + (lost.length ? ` ${are(lost)} worse than the champion.` : "");
   if (won) {
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
       text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.` + earned([won]) +
-        (also.length ? ` ${are(also)} better than the champion too; the test does not say which of them is best.` : "") + others(mixed) + yesesOnly,
+        (also.length ? ` ${are(also)} better than the champion too; the test does not say which of them is best.` : "") + others(mixed) +
+        (doubted.length ? ` Late answers could change the result of ${list(doubted.map(name))}.` : "") + yesesOnly,
+    };
+  }
+  if (doubted.length) {
+    return {
+      answer: "Not decided: late answers could change the result", decided: false, broken: !over, harmful: lost.length > 0,
+      text: `Answers after the reward window do not count, and they matter for ${list(doubted.map(name))} against the champion.${others(mixed)} Make the window longer, then start a new test.`,
     };
   }
   if (mixed.length) {

@@ -13,18 +13,18 @@ const { differ, interval, liftRange } = await import("data:text/javascript," + e
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
-function verdicts(days, rates, amount = () => 1) {
+function verdicts(days, rates, amount) {
   const random = generator(3), said = { worse: 0, better: 0 };
   for (let run = 0; run < 2000; run++) {
     const sides = [900, 100].map((daily, i) => ({ daily, rate: rates[i], sum: 0, squares: 0 }));
     for (let day = 1; day <= days; day++) {
       const [[m, vm], [h, vh]] = sides.map((s) => {
         const gap = () => 1 + Math.floor(Math.log(1 - random()) / Math.log(1 - s.rate)), n = day * s.daily; // to the next who converts
-        for (let i = gap(); i <= s.daily; i += gap()) { const x = amount(random); s.sum += x; s.squares += x * x; }
+        for (let i = gap(); i <= s.daily; i += gap()) { const x = amount?.(random) ?? 1; s.sum += x; s.squares += x * x; }
         return [s.sum / n, (s.squares / n - (s.sum / n) ** 2) / n];
       });
       if (!m || !h) continue; // the API has no p
-      const [lower, upper] = liftRange(100 * (m / h - 1), 100 * Math.sqrt(vm / h ** 2 + (m * m * vh) / h ** 4));
+      const [lower, upper] = liftRange(100 * (m / h - 1), 100 * Math.sqrt(vm / h ** 2 + (m * m * vh) / h ** 4), !!amount);
       if (lower > 0 || upper < 0) { said[lower > 0 ? "better" : "worse"]++; break; }
     }
   }
@@ -32,7 +32,7 @@ function verdicts(days, rates, amount = () => 1) {
 }
 
 const money = (random) => -50 * Math.log(1 - random());
-for (const [rate, most, amount] of [[0.007, 5], [0.02, 5], [0.05, 5], [0.05, 8, money]]) {
+for (const [rate, most, amount] of [[0.007, 5], [0.02, 5], [0.05, 5], [0.05, 5, money], [0.02, 5, money]]) {
   test(`equal sides at ${rate}${amount ? " with amounts" : ""} seldom differ in 14 daily looks`, (t) => {
     const got = verdicts(14, [rate, rate], amount);
     t.diagnostic(JSON.stringify(got));

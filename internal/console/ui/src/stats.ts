@@ -18,15 +18,16 @@ export function wilson(positives: number, n: number, z = z95): [number, number] 
 }
 
 /** The confidence of a lift that is shown as a result, and its quantile. People look every day: with 0.95,
- *  a third of the tests without a difference would show one within a month. */
-export const sure = 0.995;
-const zSure = 2.807034;
+ *  a third of the tests without a difference would show one within a month. Amounts need more: a small
+ *  holdout often lacks the large ones, and its variance does not show that. */
+export const sure = (amounts: boolean): number => (amounts ? 0.999 : 0.995);
+const zSure = (amounts: boolean): number => (amounts ? 3.290527 : 2.807034);
 
 /** The interval of a lift, in percent. A ratio of few conversions is skewed, so it is that of the logarithm
  *  (D. Katz et al., Biometrics 34, 1978). Only where gains and losses cancel is it symmetric, as in factorial/lift.go. */
-export function liftRange(lift: number, se: number): [number, number] {
-  const ratio = 100 + lift, factor = Math.exp((zSure * se) / ratio);
-  return se < 1.5 * ratio ? [ratio / factor - 100, ratio * factor - 100] : [lift - zSure * se, lift + zSure * se];
+export function liftRange(lift: number, se: number, amounts: boolean): [number, number] {
+  const z = zSure(amounts), ratio = 100 + lift, factor = Math.exp((z * se) / ratio);
+  return se < 1.5 * ratio ? [ratio / factor - 100, ratio * factor - 100] : [lift - z * se, lift + z * se];
 }
 
 export interface Count { responses: number; positives: number; impressions?: number; designEffect?: number }

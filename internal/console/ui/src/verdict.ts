@@ -99,11 +99,13 @@ export const mostResults = 20;
 
 export const trainsItself = (o: any): boolean => !!(o.auto_train?.every_observations || o.auto_train?.every_minutes);
 
+const numeric = (o: any): boolean => o.training_data_config.reward.type === "numeric";
+
 /** What an optimization has shown: by its results or, without them, by its last training. */
 export function finding(o: any, results?: any): Conclusion {
   const live = o.status === "live", ended = o.status === "archived" ? "Archived" : "Ended", m = results?.measured_lift;
   const lift = m ? m.lift_percent : o.summary?.lift, tested = (m ? m.p_value : o.summary?.confidence) != null;
-  const decided = tested && (m ? liftRange(lift, m.se).every((end) => end * lift > 0) : o.summary.confidence >= sure), harmful = decided && lift < 0;
+  const decided = tested && (m ? liftRange(lift, m.se, numeric(o)).every((end) => end * lift > 0) : o.summary.confidence >= sure(numeric(o))), harmful = decided && lift < 0;
   const shown = (decided ? `${harmful ? "worse" : "better"} than the baseline by ${Math.abs(lift).toFixed(1)}\u202f%` : (tested ? "no difference shown" : "lift not measured") + (live && o.holdout_percentage ? " yet" : "")) + (m ? "" : ", at its last training");
   const text = m ? measured(o, m) : "";
   if (o.model_status === "archived" && o.status !== "archived") return { answer: "It serves nothing: its model is archived", text: "Requests get an error until it has a new model.", decided: false, broken: live };
@@ -120,7 +122,7 @@ export function finding(o: any, results?: any): Conclusion {
 /** The interval that the verdict follows, or why there is none. */
 function measured(o: any, m: any): string {
   const from = `${plural(m.treated_users, "visitor")} and ${num(m.holdout_users)} held out`;
-  if (m.p_value != null) return `Against the baseline: ${liftRange(m.lift_percent, m.se).map((end) => signed(end, 1)).join(" to ")}\u202f% (99.5\u202f% sure), from ${from}.`;
+  if (m.p_value != null) return `Against the baseline: ${liftRange(m.lift_percent, m.se, numeric(o)).map((end) => signed(end, 1)).join(" to ")}\u202f% (${(100 * sure(numeric(o))).toFixed(1)}\u202f% sure), from ${from}.`;
   if (!o.holdout_percentage) return "Nobody is held out, so no lift can be measured.";
   if (m.reason === "holdout_not_comparable") return `Its ${from} cannot be compared: too few were held out while the others came. Imported visits can cause that.`;
   if (Math.min(m.treated_users, m.holdout_users) < 100) return `A lift needs 100 visitors on each side; it has ${from}.`;

@@ -216,7 +216,16 @@ func (c *optimizationsResults) Run(ctx limited, env *environment, engine *client
 		})
 	}
 	fmt.Fprintln(env.out)
-	return printTable(env.out, []string{"DAY", "TREATED", "RATE", "HELD OUT", "RATE"}, rows)
+	_, rate := rewardTitles(o)
+	return printTable(env.out, []string{"DAY", "TREATED", rate, "HELD OUT", rate}, rows)
+}
+
+// rewardTitles names the columns of all rewards, and of those of one exposure.
+func rewardTitles(o *api.Optimization) (sum, rate string) {
+	if o.TrainingDataConfig.Reward.Type == "numeric" {
+		return "SUM", "MEAN"
+	}
+	return "CONVERSIONS", "RATE"
 }
 
 // maxShownVariants bounds the table; --json has all.
@@ -240,7 +249,8 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 			decimal(v.Rate), fmt.Sprintf("%.4f", v.Weight), expected,
 		})
 	}
-	if err := printTable(w, []string{"NUMBER", "VARIANT", "EXPOSURES", "CONVERSIONS", "RATE", "WEIGHT", "EXPECTED"}, rows); err != nil {
+	sum, rate := rewardTitles(o)
+	if err := printTable(w, []string{"NUMBER", "VARIANT", "EXPOSURES", sum, rate, "WEIGHT", "EXPECTED"}, rows); err != nil {
 		return err
 	}
 	if n := len(r.Variants) - len(rows); n > 0 {

@@ -118,7 +118,15 @@ type OptimizationResults struct {
 	Importance     map[string]float64 `json:"factor_importance"` // nil until trained
 	Lift           MeasuredLift       `json:"measured_lift"`
 	Immature       uint64             `json:"immature_exposures"`
-	Days           []OptimizationDay  `json:"days,omitempty"` // newest first, where they are asked for
+	Days           []OptimizationDay  `json:"days,omitempty"`         // newest first, where they are asked for
+	Late           *LateRewards       `json:"late_rewards,omitempty"` // nil: none
+}
+
+// LateRewards came after the conversion window of their visitors' last exposures, and count for nothing.
+type LateRewards struct {
+	Treated uint64 `json:"treated"`
+	Holdout uint64 `json:"holdout"`
+	Warning bool   `json:"warning"` // they are many, and could change the results
 }
 
 // OptimizationDay is what the exposures of a day brought, UTC.

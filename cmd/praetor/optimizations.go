@@ -265,6 +265,12 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 	if l.Reason != "" {
 		fmt.Fprintf(w, "no lift      %s\n", l.Reason)
 	}
+	if l := r.Late; l != nil {
+		fmt.Fprintf(w, "late         %d rewards of the treated and %d of the held out came after the conversion window, and do not count\n", l.Treated, l.Holdout)
+		if l.Warning {
+			fmt.Fprintln(w, "             they COULD CHANGE the results: make an optimization with a longer window")
+		}
+	}
 	if r.Immature > 0 {
 		fmt.Fprintf(w, "immature     %d exposures: younger than the conversion window; rates allow for the rewards that are still to come\n", r.Immature)
 	}

@@ -67,6 +67,7 @@ type Table struct {
 	young  map[youngPlace]uint64 // exposures that are younger than the window
 	visits visits
 	waits  waits
+	late   Late
 	closed int64        // rewards before it may be forgotten
 	recent recentDelays // with first touch
 	// uncompared has the remembered exposures of periods without a holdout.
@@ -143,6 +144,7 @@ func (t *Table) survey(j *Journey) {
 		}
 	}
 	t.visits.next()
+	t.late.add(&t.rules, j)
 	t.strata.add(&t.rules, j.touches)
 	if t.rules.First {
 		t.recent.add(&t.rules, j, t.closed)

@@ -53,6 +53,7 @@ type Results struct {
 	State
 	Counts   []VariantCount // by variant
 	Immature uint64         // exposures to which further rewards may be credited
+	Late     attribution.Late
 	Lift     factorial.Lift
 	NoLift   string // why there is none
 	// Days are what the exposures of each day brought, ascending; nil where the observations
@@ -99,7 +100,7 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 			r.Counts[o.Variant].Rewards += o.Sum
 		}
 		r.Lift, r.Immature, r.Days = seen.Table.Lift(d.HoldoutPercentage), seen.Table.Immature(), seen.Table.Days()
-		r.NoLift = r.Lift.Reason(seen.Table.Visitors(true))
+		r.NoLift, r.Late = r.Lift.Reason(seen.Table.Visitors(true)), seen.Table.Late()
 	}
 	return r, nil
 }

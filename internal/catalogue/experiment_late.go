@@ -20,7 +20,7 @@ type Unjoined struct {
 // CountLate counts an outcome for the active experiments if it came after its decision's reward window.
 // It returns the model for which it is a late success, "" for none. windowOf returns the reward window of a
 // model's decisions, and whether their silence is recorded.
-func (c *Catalogue) CountLate(tenantID string, u Unjoined, windowOf func(modelID string) (decision.Time, bool)) (modelID string) {
+func (u Unjoined) CountLate(c *Catalogue, tenantID string, windowOf func(modelID string) (decision.Time, bool)) (modelID string) {
 	t := c.tenants[tenantID]
 	if t == nil || c.settings.Level < levelLate || u.Class == decision.Neutral {
 		return ""
@@ -62,7 +62,7 @@ func isReported(k decision.OutcomeKind) bool { return k.Answers() && k.Type != d
 // decided returns when the decision was made, and whether the outcome is late. One that is not may be of a
 // decision that a crash lost. A client's id has no time, so the decision is taken to be a window older than its
 // first outcome. Unless it is known to be forgotten, it may be of another system, and counts as a sample.
-func (u *Unjoined) decided(window decision.Time, forgotten bool) (at decision.Time, late bool) {
+func (u Unjoined) decided(window decision.Time, forgotten bool) (at decision.Time, late bool) {
 	id, own := decision.ParseDecisionID(u.DecisionID)
 	if !own {
 		return u.First - window, forgotten || u.Answered()

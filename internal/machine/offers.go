@@ -41,7 +41,8 @@ func (m *Machine) countLate(ctx *entryContext, t *tenantRuntime, o *decision.Out
 	window := func(id string) (decision.Time, bool) {
 		return m.Directory.silent.Window(id, t.models[id].spec), m.Directory.silent.Has(t.ID, t.models[id].spec.Family)
 	}
-	if id := m.Catalogue.CountLate(t.ID, catalogue.Unjoined{Outcome: o, First: m.Labels.First(t.Ordinal, o), Now: ctx.at}, window); id != "" {
+	u := catalogue.Unjoined{Outcome: o, First: m.Labels.First(t.Ordinal, o), Now: ctx.at}
+	if id := u.CountLate(m.Catalogue, t.ID, window); id != "" {
 		m.Monitor.Late(t.ID, t.models[id].ID, ctx.at) // the outcome's own text is part of the log entry
 	}
 }

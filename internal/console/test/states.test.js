@@ -118,10 +118,13 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
   Object.assign(json.measured_lift, { lift_percent: 25, se: 10, ci_lower: 5.4, ci_upper: 44.6, p_value: 0.0124 });
   json.days = [-5, 30].map((mean, i) => ({ date: `2026-01-0${2 - i}`, treated: { exposures: 100, conversions: 100 * mean }, holdout: { exposures: 100, conversions: 1000 } }));
   await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
-  assert.doesNotMatch(await says(`tests/${o.id}`, /No difference shown yet/, /−0\.1 to \+56\.5/, /Reward per visit\t/, /Reward per visit by day/, /−5\.00/), /\d{4}(\.\d)?\s%/);
+  assert.doesNotMatch(await says(`tests/${o.id}`, /No difference shown yet/, /−3\.9 to \+62\.6\s% \(99\.9/, /Reward per visit\t/, /Reward per visit by day/, /−5\.00/), /\d{4}(\.\d)?\s%/);
   await says("tests", /No difference shown yet/);
   Object.assign(json.measured_lift, { lift_percent: 4186, se: 4275, p_value: 0.0002 }); // 30 % against 1 of 143
   await says(`tests/${o.id}`, /Better than the baseline/);
+  json.late_rewards = { treated: 5, holdout: 90, warning: true };
+  await page.reload();
+  await says("", /but late rewards could change that/, /90 of the held out came after the conversion window/);
   Object.assign(json.measured_lift, { lift_percent: null, se: null, p_value: null, reason: "holdout_not_positive" });
   await page.reload();
   await says("", /held out brought nothing/);
@@ -130,14 +133,14 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
 });
 
 /** A running test of scorecards with these rates in percent; the first is the champion. */
-async function experiment(api, rates, answers, values = []) {
+async function experiment(api, rates, answers, values = [], startedAt) {
   const ids = [];
   for (const name of Object.keys(rates)) {
     const { id } = await api("POST", "v1/algorithm-models", { key: name.toLowerCase(), name, family: "cards", modelType: "scorecard" });
     for (const status of ids.length ? ["challenger"] : ["challenger", "champion"]) await api("POST", `v1/models/${id}/registry`, { status });
     ids.push(id);
   }
-  const e = await api("POST", "v1/experiments", { key: "cards", name: "Cards", status: "active", championModelId: ids[0], challengers: ids.slice(1).map((modelId) => ({ modelId, trafficPct: 33.33 })) });
+  const e = await api("POST", "v1/experiments", { key: "cards", name: "Cards", status: "active", startedAt, championModelId: ids[0], challengers: ids.slice(1).map((modelId) => ({ modelId, trafficPct: 33.33 })) });
   for (const [k, rate] of Object.values(rates).entries()) {
     await api("POST", "v1/respond/bulk", { outcomes: await times(answers, (i) => ({ customerId: `c${k}-${i}`, offerId: `offer-${k}`, modelId: ids[k], outcome: i % 100 < rate ? "accept" : "dismiss", conversionValue: values[k] })) });
   }
@@ -160,7 +163,7 @@ state("a test has no winner where rate and value disagree", async ({ api, says }
 });
 
 state("a test has no loser where late answers could change that", async ({ api, says }) => {
-  const { id, ids } = await experiment(api, { Old: 30, Slow: 5, Same: 30 }, 700);
+  const { id, ids } = await experiment(api, { Old: 30, Slow: 5, Same: 30 }, 700, [], new Date(Date.now() - 86400e3).toISOString());
   // A value that follows the label of a decision that no node remembers is late.
   for (const [outcome, conversionValue] of [["dismiss"], ["accept", 10]]) {
     await api("POST", "v1/respond/bulk", { outcomes: await times(200, (i) => ({ decisionId: `d${i}`, customerId: `late-${i}`, modelId: ids[1], outcome, conversionValue })) });

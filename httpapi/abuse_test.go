@@ -124,6 +124,26 @@ func TestASandboxEndsWithTheKeyThatMadeIt(t *testing.T) {
 	a.must(200, get, "/api/v1/me", operators.Key, "")
 }
 
+func TestAKeyMakesNoKeyThatOutlivesIt(t *testing.T) {
+	a := startAPI(t)
+	const keys = "/api/v1/api-keys"
+	until := func(at decision.Time) string { return fmt.Sprintf(`{"name":"k","role":"admin","expiresAt":%q}`, at) }
+	end := decision.TimeOf(time.Now().Add(time.Hour))
+	var guest struct{ Key string }
+	a.must(201, post, keys, a.admin, until(end)).into(t, &guest)
+	const forEver = `{"name":"k","role":"admin"}`
+	for body, want := range map[string]decision.Time{forEver: end, until(end + 1000): end, until(end - 1000): end - 1000} {
+		var made struct {
+			Key       string
+			ExpiresAt decision.Time
+		}
+		a.must(201, post, keys, guest.Key, body).into(t, &made)
+		if p, _ := a.Server.engine.Access.Authenticate([]byte(made.Key)); p.ExpiresAt != want || made.ExpiresAt != want {
+			t.Errorf("%s: got a key that ends at %s, shown as %s, want %s", body, p.ExpiresAt, made.ExpiresAt, want)
+		}
+	}
+}
+
 func TestSandboxesEndWithTheirTenant(t *testing.T) {
 	a := startAPI(t)
 	var sandbox struct{ Key string }

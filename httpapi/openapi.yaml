@@ -2552,6 +2552,7 @@ paths:
       summary: Create a key
       description: |
         The answer is the only place where the key itself is ever shown. Applications get the role service.
+        A key expires at the latest with the key that makes it: see `expiresAt` in the answer.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}

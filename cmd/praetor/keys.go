@@ -49,7 +49,7 @@ type keysCreate struct {
 	Role         string        `required:"" enum:"admin,editor,viewer,service" help:"What it may do: ${enum}. Applications get service: it scores and records outcomes, and reads nothing."`
 	Family       []string      `placeholder:"NAME" help:"Limit it to the models of this family; may be repeated."`
 	Optimization []string      `placeholder:"ID" help:"Limit it to this optimization; may be repeated."`
-	ExpiresIn    time.Duration `placeholder:"720h" help:"When it ends; never otherwise."`
+	ExpiresIn    time.Duration `placeholder:"720h" help:"When it ends; at the latest with the key that makes it."`
 }
 
 func (c *keysCreate) Run(ctx limited, env *environment, engine *client.Client) error {

@@ -70,7 +70,7 @@ type Tenant struct {
 const maxScope = 100
 
 // CreateKey makes an API key; its raw form is in the answer and nowhere else. scope is
-// what it is limited to, nil for nothing.
+// what it is limited to, nil for nothing. It expires at the latest with the key that makes it.
 func (s *Access) CreateKey(ctx context.Context, w core.Write, name, role string, expiresAt decision.Time, scope *catalogue.KeyScope) (NewKey, core.Receipt, error) {
 	var p decision.Problems
 	p.Length("name", name, 1, modelconfig.MaxNameLength)
@@ -92,7 +92,7 @@ func (s *Access) CreateKey(ctx context.Context, w core.Write, name, role string,
 	if pepper == nil {
 		return NewKey{}, core.Receipt{}, decision.Errorf(decision.KindUnavailable, "the cluster has no settings yet")
 	}
-	k := catalogue.Key{ID: core.NewID("key"), Name: name, Role: role, ExpiresAt: expiresAt, KeyScope: scope}
+	k := catalogue.Key{ID: core.NewID("key"), Name: name, Role: role, ExpiresAt: catalogue.FirstEnd(expiresAt, w.Principal.ExpiresAt), KeyScope: scope}
 	prefix := ownPrefix(w.Principal.TenantID)
 	raw := newRawKey(prefix, pepper, &w, k.ID)
 	k.Prefix = raw[:len(prefix)+shownSecret]

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"encoding/hex"
 	"hash/fnv"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -334,22 +335,20 @@ func errNoFlag(key string) error {
 }
 
 // admitFlags lets a page without a key in for the public optimizations that its context
-// names, all of the first one's tenant.
+// names, all of the first one's tenant. The request counts once against the rate limit of each.
 func (rq *request) admitFlags() error {
 	s := rq.server
-	for _, id := range rq.serve.flags {
+	for i, id := range rq.serve.flags {
 		tenant, ok := s.publicTenant(id)
-		if !ok || rq.tenant() != "" && tenant != rq.tenant() {
+		if !ok || rq.tenant() != "" && tenant != rq.tenant() || slices.Contains(rq.serve.flags[:i], id) {
 			continue
 		}
-		if rq.tenant() == "" {
-			rq.principal = publicPrincipal(tenant)
-			if err := rq.limitPublic(id); err != nil {
-				return err
-			}
+		rq.principal = publicPrincipal(tenant)
+		if !rq.originOK {
+			rq.permitOrigin(id)
 		}
-		if rq.permitOrigin(id); rq.originOK {
-			return nil
+		if err := rq.limitPublic(id); err != nil {
+			return err
 		}
 	}
 	if rq.tenant() == "" {

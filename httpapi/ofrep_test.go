@@ -235,3 +235,21 @@ func TestAFlagThatIsNamedTwiceHasOneExposure(t *testing.T) {
 		t.Errorf("got %d exposures, want 1", n)
 	}
 }
+
+func TestFlagsWithoutAKeyCountForEachOptimization(t *testing.T) {
+	a := startAPI(t)
+	var ids [3]string
+	for i := range ids {
+		ids[i] = a.optimization(fmt.Sprintf(pageBody, "mab", 0)).ID
+		a.must(200, patch, "/api/v2/optimizations/"+ids[i], a.editor, `{"public_serve":true}`)
+	}
+	a.Server.limiters[ClassServe] = newLimiter(ClassServe, RateLimit{2, time.Hour})
+	evaluate := func(status int, flags ...string) {
+		t.Helper()
+		a.must(status, post, prefixOFREP, "", `{"context":{"targetingKey":"v","flags":["`+strings.Join(flags, `","`)+`"]}}`)
+	}
+	evaluate(200, ids[0], ids[2], ids[2]) // named twice, counted once
+	evaluate(200, ids[0], ids[2])
+	evaluate(429, ids[1], ids[2])
+	evaluate(200, ids[1])
+}

@@ -80,6 +80,15 @@ type ForgetTrained struct {
 	Pending *Pending
 }
 
+// ForgetVisitors forgets the events and the variant of one visitor, or of all. What was
+// counted stays.
+type ForgetVisitors struct {
+	Index   uint64
+	Visitor string
+	All     bool
+	Pending *Pending
+}
+
 // observations asks for what was counted, without moving the time on.
 type observations struct{ reply chan<- Observations }
 
@@ -99,8 +108,8 @@ func (s *System) SpawnOptimization(b OptimizationInitial) *Optimization {
 // Published returns what the actor last published: one atomic load.
 func (o *Optimization) Published() *PublishedOptimization { return o.published.Load() }
 
-// Send sends a write: a RecordEvents, MarkObservations, InstallTrained or
-// ForgetTrained. It counts the mailbox in the message's Pending.
+// Send sends a write: a RecordEvents, MarkObservations, InstallTrained,
+// ForgetTrained or ForgetVisitors. It counts the mailbox in the message's Pending.
 func (o *Optimization) Send(message any) {
 	switch msg := message.(type) {
 	case *RecordEvents:
@@ -110,6 +119,8 @@ func (o *Optimization) Send(message any) {
 	case *InstallTrained:
 		msg.Pending.add()
 	case *ForgetTrained:
+		msg.Pending.add()
+	case *ForgetVisitors:
 		msg.Pending.add()
 	default:
 		panic("actors: not a write") // a defect of the caller, never of its data
@@ -207,6 +218,8 @@ func (a *optimizationActor) Receive(ctx actor.Context) {
 			a.fault, a.unloaded, a.learned = nil, nil, optimization.NewLearned(a.handle.id, a.plan)
 		}
 		a.write(msg.Index, msg.Pending, func() error { a.learned.Forget(); return nil })
+	case *ForgetVisitors:
+		a.write(msg.Index, msg.Pending, func() error { a.forgetVisitors(msg); return nil })
 	case observations:
 		msg.reply <- a.counted()
 	case capture:
@@ -231,6 +244,14 @@ func (a *optimizationActor) record(msg *RecordEvents) {
 		if e.Outcome != nil {
 			*e.Outcome = became
 		}
+	}
+}
+
+func (a *optimizationActor) forgetVisitors(msg *ForgetVisitors) {
+	if msg.All {
+		a.learned.ForgetVisitors()
+	} else {
+		a.learned.ForgetVisitor(msg.Visitor)
 	}
 }
 

@@ -247,6 +247,11 @@ func TestRequests(t *testing.T) {
 			method: "DELETE", uri: "/api/v2/models/m1",
 		},
 		{
+			name: "forget its visitors", answer: answer{status: 204},
+			call:   func(c *Client) (any, error) { return nil, c.Optimizations.ForgetVisitors(ctx, "o1") },
+			method: "DELETE", uri: "/api/v2/optimizations/o1/visitors",
+		},
+		{
 			name: "a new one", answer: answer{status: 201, body: `{"id":"m2"}`},
 			call:   func(c *Client) (any, error) { return c.Optimizations.CreateModel(ctx, "o1") },
 			method: "POST", uri: "/api/v2/optimizations/o1/models",

@@ -67,6 +67,11 @@ func (c *Optimizations) CreateModel(ctx context.Context, id string, opts ...Opti
 	return result[api.OptimizationModel](ctx, c, call{method: http.MethodPost, path: optimizationPath(id, "models")}, opts)
 }
 
+// ForgetVisitors frees the memory of an optimization's visitors; its counts stay. Admins only.
+func (c *Optimizations) ForgetVisitors(ctx context.Context, id string, opts ...Option) error {
+	return c.do(ctx, call{method: http.MethodDelete, path: optimizationPath(id, "visitors")}, opts, nil)
+}
+
 // Results returns the results of an optimization so far.
 func (c *Optimizations) Results(ctx context.Context, id string, opts ...Option) (api.OptimizationResults, error) {
 	return result[api.OptimizationResults](ctx, c, call{method: http.MethodGet, path: optimizationPath(id, "results"), safe: true}, opts)

@@ -2058,7 +2058,8 @@ paths:
       x-role: admin
       summary: Erase a customer
       description: |
-        Removes the customer from the history, the summaries and the decision log, and so from every later export, on every node. Nothing is shown
+        Removes the customer from the history, the summaries and the decision log, and so from every later export, on every node.
+        Optimizations forget the visitor with this `anonymous_id`. Nothing is shown
         from the answer on; their files follow in the background. The replicated log has the customer for longer: see "Erasing a customer" in docs/operations.md. The audit log has an entry with a keyed hash in place of the id. What models learned from many
         customers stays: train them again to learn without this one. Backups, and what was exported before, are yours to erase. An unknown customer gets the same answer.
       parameters:
@@ -3442,6 +3443,35 @@ paths:
         "409": {$ref: "#/components/responses/V2Conflict"}
         "413": {$ref: "#/components/responses/V2PayloadTooLarge"}
         "415": {$ref: "#/components/responses/V2UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/V2RateLimited"}
+        "500": {$ref: "#/components/responses/V2Internal"}
+        "503": {$ref: "#/components/responses/V2Unavailable"}
+        "504": {$ref: "#/components/responses/V2Indeterminate"}
+  /api/v2/optimizations/{id}/visitors:
+    delete:
+      operationId: forgetVisitors
+      tags: [optimizations]
+      x-role: admin
+      summary: Free the memory of an optimization's visitors
+      description: |
+        The counts and the model stay. The visitors lose their variants, and later rewards are not credited to their earlier exposures.
+        So do this one conversion window after the optimization was completed or archived.
+      parameters:
+        - {$ref: "#/components/parameters/OptimizationID"}
+        - {$ref: "#/components/parameters/Tenant"}
+        - {$ref: "#/components/parameters/RequestId"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+      responses:
+        "204":
+          description: no visitor is remembered
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
+            X-Applied-Index: {$ref: "#/components/headers/AppliedIndex"}
+        "400": {$ref: "#/components/responses/V2BadRequest"}
+        "401": {$ref: "#/components/responses/V2Unauthorized"}
+        "403": {$ref: "#/components/responses/V2Forbidden"}
+        "404": {$ref: "#/components/responses/V2NotFound"}
+        "409": {$ref: "#/components/responses/V2Conflict"}
         "429": {$ref: "#/components/responses/V2RateLimited"}
         "500": {$ref: "#/components/responses/V2Internal"}
         "503": {$ref: "#/components/responses/V2Unavailable"}

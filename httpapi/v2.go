@@ -138,6 +138,7 @@ func (s *Server) optimizationRoutes() []*route {
 		{method: get, path: one, access: viewer, class: ClassRead, strong: true, handle: s.getOptimization},
 		{method: patch, path: one, access: editor, class: ClassWrite, write: true, handle: s.updateOptimization},
 		{method: post, path: one + "/models", access: editor, class: ClassWrite, write: true, handle: s.createOptimizationModel},
+		{method: remove, path: one + "/visitors", access: admin, class: ClassWrite, write: true, handle: s.forgetVisitors},
 		{method: get, path: one + "/results", access: viewer, class: ClassRead, strong: true, handle: s.optimizationResults},
 		{method: post, path: one + "/serve", access: scorer, open: true, class: ClassServe, maxBody: maxServeBody, handle: s.serveVariant},
 		{method: post, path: one + "/reward", access: recorder, open: true, class: ClassServe, maxBody: maxServeBody, handle: s.pageReward},

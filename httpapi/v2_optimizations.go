@@ -126,6 +126,10 @@ func (s *Server) createOptimizationModel(rq *request) error {
 	return rq.replyV2(fasthttp.StatusCreated, answerOfModel(d))
 }
 
+func (s *Server) forgetVisitors(rq *request) error {
+	return rq.replyDeleted(s.engine.Optimizations.ForgetVisitors(rq.ctx, rq.write(), rq.param()))
+}
+
 func (rq *request) replyOptimization(status int, d *optimizations.Detail, receipt core.Receipt, err error) error {
 	if err != nil {
 		return err

@@ -492,6 +492,36 @@ func TestPublicServeIsLimited(t *testing.T) {
 	a.must(200, post, "/api/v2/optimizations/"+o.ID+"/serve", a.viewer, `{"anonymous_id":"v","dry_run":true}`)
 }
 
+func TestVisitorsAreFreedAndTheResultsStay(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(fmt.Sprintf(pageBody, "mab", 20))
+	path := "/api/v2/optimizations/" + o.ID
+	const visitors = 40
+	for i := range visitors {
+		a.must(200, post, path+"/serve", a.viewer, fmt.Sprintf(`{"anonymous_id":"v%d"}`, i))
+	}
+	rt := a.Server.engine.Machine.Directory.Optimizations()[o.ID]
+	counted := func() string {
+		seen, err := rt.Actor.Observations(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprint(seen.Table.Exposures(), seen.Table.Visitors(false), seen.Table.Visitors(true))
+	}
+	account := a.Server.engine.Machine.Shares.Account("acme")
+	want, had := counted(), account.Bytes()
+	a.must(403, remove, path+"/visitors", a.editor, "")
+	a.must(204, remove, path+"/visitors", a.admin, "")
+	if view := rt.Actor.Published().View; view.Events != 0 || view.Sticky.Len() != 0 || had-account.Bytes() < 300*visitors {
+		t.Errorf("%d events and %d variants are left, and %d of %d bytes", view.Events, view.Sticky.Len(), account.Bytes(), had)
+	}
+	if got := counted(); got != want {
+		t.Errorf("got the counts %s, want %s as before", got, want)
+	}
+	a.must(200, get, path+"/results", a.viewer, "")
+	a.must(200, post, path+"/serve", a.viewer, `{"anonymous_id":"v0"}`)
+}
+
 func TestIngest(t *testing.T) {
 	a := startAPI(t)
 	o := a.optimization(fmt.Sprintf(pageBody, "mab", 0))
@@ -595,6 +625,7 @@ func TestOptimizationsAreIsolated(t *testing.T) {
 		{get, one, o.ID, ""},
 		{patch, one, o.ID, `{"name":"x"}`},
 		{post, one + "/models", o.ID, ""},
+		{remove, one + "/visitors", o.ID, ""},
 		{get, one + "/results", o.ID, ""},
 		{post, one + "/serve", o.ID, `{"anonymous_id":"v"}`},
 		{get, model, o.ModelID, ""},

@@ -122,6 +122,25 @@ func (t *Tracker) Forget(before int64) {
 	}
 }
 
+// ForgetVisitor drops what is remembered of a visitor. What it brought stays in the table, and
+// counts as final: who returns is another.
+func (t *Tracker) ForgetVisitor(visitor string) {
+	if j := t.visitors[visitor]; j != nil {
+		t.events -= j.events()
+		t.table.firstPeriodOnly = false // it is not stored, so a node that restarted has false
+		j.Forget(t.table, math.MaxInt64)
+		delete(t.visitors, visitor)
+	}
+}
+
+// ForgetVisitors is ForgetVisitor of all.
+func (t *Tracker) ForgetVisitors() {
+	for visitor := range t.visitors {
+		t.ForgetVisitor(visitor)
+	}
+	t.visitors = make(map[string]*Journey) // a map does not shrink
+}
+
 // Append appends the binary form, which is canonical: two times, the table, the
 // journeys by visitor, and the days and the periods where they are counted.
 func (t *Tracker) Append(b []byte) []byte {

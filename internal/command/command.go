@@ -77,7 +77,8 @@ const (
 	KindInstallOptimizationTraining Kind = 46
 	// KindRecordEvents has exposures and rewards in the form of package optimization:
 	// of the header's tenant, or without one of any.
-	KindRecordEvents Kind = 47
+	KindRecordEvents   Kind = 47
+	KindForgetVisitors Kind = 48
 
 	KindCreateConnection      Kind = 56
 	KindDeleteConnection      Kind = 57

@@ -15,6 +15,14 @@ const LevelPeriods = 8
 // LevelOverlaps is the level from which an optimization stores all periods of a forgotten visitor.
 const LevelOverlaps = 9
 
+// LevelEraseVisitor is the level from which the erasure of a customer removes the visitor with its id.
+const LevelEraseVisitor = 10
+
+// ForgetVisitors frees what an optimization remembers of its visitors.
+type ForgetVisitors struct {
+	ID string `json:"id" since:"10"` // of the optimization
+}
+
 // UpdateOptimization changes the given fields of an optimization.
 type UpdateOptimization struct {
 	ID    string             `json:"id"`

@@ -199,3 +199,26 @@ func TestAnErasedCustomerReturns(t *testing.T) {
 		t.Errorf("%d decisions and %d outcomes are logged, want only the later decision", len(decisions), len(outcomes))
 	}
 }
+
+// An erasure removes the visitor with the customer's id from the tenant's optimizations. What was counted stays.
+func TestAnErasedCustomerIsNoVisitor(t *testing.T) {
+	n := fresh(t)
+	const id = "somebody@example.com"
+	o := n.optimization(page("mab", 0))
+	n.serveVariant(o.ID, id, 0)
+	n.serveVariant(o.ID, "other", 0)
+	n.newTenant("t2")
+	n.tenant = "t2"
+	must1(n.Outcomes.EraseCustomer(n.ctx, n.w(), "other"))
+	n.tenant = "t1"
+	must1(n.Outcomes.EraseCustomer(n.ctx, n.w(), id))
+	actor := n.Machine.Directory.Optimizations()[o.ID].Actor
+	if strings.Contains(string((<-actor.Capture()).State), id) {
+		t.Error("the optimization's state has the id")
+	}
+	if view := actor.Published().View; view.Events != 1 || view.Sticky.Len() != 1 || view.Seen != 2 {
+		t.Errorf("got %d events and %d variants of visitors, of %d exposures, want 1 and 1 of 2", view.Events, view.Sticky.Len(), view.Seen)
+	}
+	want := n.digest()
+	wantEqual(t, "after a restart", n.restart(t).digest(), want)
+}

@@ -401,6 +401,10 @@ func optimizationAuditCases(n *node) []auditCase {
 			_, _, err := n.Optimizations.Train(n.ctx, w, o.Model.ID, nil)
 			return o.Model.ID, err
 		}, "t1", "train", "optimizationModel", `{}`, `{"status":"trained"}`, "", 0},
+		{"forget its visitors", func(w core.Write) (string, error) {
+			_, err := n.Optimizations.ForgetVisitors(n.ctx, w, o.ID)
+			return o.ID, err
+		}, "t1", "forget-visitors", "optimization", `{}`, `{}`, "", 0},
 		{"delete its model", func(w core.Write) (string, error) {
 			_, _, err := n.Optimizations.DeleteModel(n.ctx, w, o.Model.ID)
 			return o.Model.ID, err

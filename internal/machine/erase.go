@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"github.com/praetor-engine/praetor/actors"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/erasure"
@@ -25,6 +26,11 @@ func applyEraseCustomer(m *Machine, ctx *entryContext, tenant string, c command.
 		ctx.batch.Uncount(t.Ordinal, c.CustomerID)
 	}
 	ctx.batch.Erase(t.Ordinal, c.CustomerID)
+	if m.Catalogue.Settings().Level >= command.LevelEraseVisitor {
+		for _, o := range m.Optimizations.Optimizations(tenant) {
+			m.serving[o.Sequence].Actor.Send(&actors.ForgetVisitors{Index: ctx.index, Visitor: c.CustomerID, Pending: ctx.pending})
+		}
+	}
 	m.eraseLocal(m.noteErasure(ctx, erasure.Customer, tenant, c.CustomerID))
 	return Nothing{}, nil
 }

@@ -16,6 +16,7 @@ import (
 var optimizationCommands = []declared{
 	on(command.KindCreateOptimization, applyCreateOptimization, audits("create", auditedOptimizations, func(c command.CreateOptimization) string { return c.ID })).growing(),
 	on(command.KindUpdateOptimization, applyUpdateOptimization, audits("update", auditedOptimizations, func(c command.UpdateOptimization) string { return c.ID })),
+	on(command.KindForgetVisitors, applyForgetVisitors, audits("forget-visitors", auditedOptimizations, func(c command.ForgetVisitors) string { return c.ID })),
 	on(command.KindCreateOptimizationModel, applyCreateOptimizationModel, audits("create", auditedOptimizationModels, func(c command.CreateOptimizationModel) string { return c.ModelID })),
 	on(command.KindDeleteOptimizationModel, applyDeleteOptimizationModel, audits("delete", auditedOptimizationModels, func(c command.ModelRef) string { return c.ID })),
 	on(command.KindBeginOptimizationTraining, applyBeginOptimizationTraining, unaudited("a training has an entry when its result is there")),
@@ -113,6 +114,14 @@ func applyUpdateOptimization(m *Machine, ctx *entryContext, tenant string, c com
 		return nil, err
 	}
 	return m.refreshOptimization(o), nil
+}
+
+func applyForgetVisitors(m *Machine, ctx *entryContext, tenant string, c command.ForgetVisitors) (Nothing, error) {
+	o, err := m.Optimizations.Optimization(tenant, c.ID)
+	if err == nil {
+		m.serving[o.Sequence].Actor.Send(&actors.ForgetVisitors{Index: ctx.index, All: true, Pending: ctx.pending})
+	}
+	return Nothing{}, err
 }
 
 func applyCreateOptimizationModel(m *Machine, ctx *entryContext, tenant string, c command.CreateOptimizationModel) (*OptimizationDetail, error) {

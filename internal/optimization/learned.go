@@ -190,6 +190,20 @@ func (l *Learned) Install(state string, arms Arms) error {
 // they have.
 func (l *Learned) Forget() { l.trained, l.arms, l.view = nil, Arms{}, nil }
 
+// ForgetVisitor forgets a visitor's events and variant; what was counted stays.
+func (l *Learned) ForgetVisitor(visitor string) {
+	l.tracker.ForgetVisitor(visitor)
+	l.sticky.remove(factorial.DrawKey(l.id, visitor))
+	l.view = nil
+}
+
+// ForgetVisitors is ForgetVisitor of all.
+func (l *Learned) ForgetVisitors() {
+	l.tracker.ForgetVisitors()
+	l.sticky, l.view = newSticky(), nil
+	l.lookAgain()
+}
+
 const learnedVersion = 2
 
 // Append appends the binary form, which is canonical: version, when it was last

@@ -56,6 +56,13 @@ func (k *Sticky) put(key uint64, a sticky) {
 	s.mu.Unlock()
 }
 
+func (k *Sticky) remove(key uint64) {
+	s := &k.shards[key%stickyShards]
+	s.mu.Lock()
+	delete(s.by, key)
+	s.mu.Unlock()
+}
+
 // Len returns how many visitors keep something, or did lately.
 func (k *Sticky) Len() (n int) {
 	for i := range k.shards {

@@ -91,6 +91,12 @@ func (s *Optimizations) CreateModel(ctx context.Context, w core.Write, id string
 	return core.Do[*machine.OptimizationDetail](ctx, s.Core, w.Header(command.KindCreateOptimizationModel), command.CreateOptimizationModel{ID: id, ModelID: core.NewUUID()})
 }
 
+// ForgetVisitors frees what an optimization remembers of its visitors; what was counted stays.
+func (s *Optimizations) ForgetVisitors(ctx context.Context, w core.Write, id string) (core.Receipt, error) {
+	_, receipt, err := core.Do[machine.Nothing](ctx, s.Core, w.Header(command.KindForgetVisitors), command.ForgetVisitors{ID: id})
+	return receipt, err
+}
+
 // DeleteModel archives a model for good.
 func (s *Optimizations) DeleteModel(ctx context.Context, w core.Write, id string) (*optimization.Model, core.Receipt, error) {
 	return core.Do[*optimization.Model](ctx, s.Core, w.Header(command.KindDeleteOptimizationModel), command.ModelRef{ID: id})

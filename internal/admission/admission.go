@@ -39,6 +39,7 @@ const (
 type Shares struct {
 	tenants sync.Map
 	wide    Share // of all tenants, see Enter
+	growth  Share // of all tenants, in bytes, see Reserve
 	charged atomic.Int64
 
 	latest   string       // tenant with a write; the apply goroutine's
@@ -118,9 +119,9 @@ func (s *Share) Portion(families int, updates int64) int {
 
 // Place is the room that a command has until it leaves.
 type Place struct {
-	Waited       bool
-	tenant, wide *Share
-	cost         int64
+	Waited               bool
+	tenant, wide, growth *Share
+	cost, bytes          int64
 }
 
 // Weights returns how many weights the place has room for.
@@ -128,6 +129,9 @@ func (p Place) Weights() int64 { return p.cost * UpdateWeights }
 
 // Leave gives the room back.
 func (p Place) Leave() {
+	if p.growth != nil {
+		p.growth.leave(p.bytes)
+	}
 	if p.wide != nil {
 		p.wide.leave(p.cost)
 	}
@@ -148,6 +152,28 @@ func (s *Shares) Enter(ctx context.Context, of *Share, outcomes, families int, w
 		return Place{}, err
 	}
 	p.wide = &s.wide
+	return p, nil
+}
+
+// smallPart: a command that needs less than this part of the limit reserves no memory, so that
+// narrow outcomes do not wait for wide ones.
+const smallPart = 512
+
+// Reserve waits until the commands of all tenants that are under way, with that of the place, may
+// need at most limit bytes. Memory is charged only when a command is applied: without this, every
+// tenant could be admitted to the same free memory. A larger command goes alone. After an error the
+// place is left.
+func (s *Shares) Reserve(ctx context.Context, p Place, bytes, limit int64) (Place, error) {
+	if bytes < limit/smallPart {
+		return p, nil
+	}
+	bytes = min(bytes, limit)
+	waited, err := s.growth.enter(ctx, bytes, limit)
+	if err != nil {
+		p.Leave()
+		return Place{}, err
+	}
+	p.Waited, p.growth, p.bytes = p.Waited || waited, &s.growth, bytes
 	return p, nil
 }
 

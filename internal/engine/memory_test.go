@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 	"weak"
@@ -190,4 +191,45 @@ func TestADeletedModelIsFreed(t *testing.T) {
 	ctx, cancel := context.WithTimeout(n.ctx, 30*time.Second) // periodic tasks may have it for a moment
 	defer cancel()
 	until(t, ctx, func() bool { runtime.GC(); return model.Value() == nil })
+}
+
+// Growth between two measurements of the live memory is bounded, however many tenants write at once.
+func TestTenantsTogetherDoNotOverfillANode(t *testing.T) {
+	const limit, free = 100 << 20, 10 << 20
+	for _, tenants := range []int{1, 30} {
+		n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else sets the room
+		var writes []core.Write
+		var m *catalogue.Model
+		for i := range tenants {
+			if i > 0 {
+				n.tenant = fmt.Sprint("more", i)
+				n.newTenant(n.tenant)
+			}
+			m = n.model("m", decision.ContextualBandit)
+			if _, columns, _ := n.Machine.Directory.Models().Get(m.ID).Actor.Crosses(); columns == 0 {
+				t.Fatal("the weights that the first outcomes add to a contextual bandit do not count")
+			}
+			n.record(wide(0, 1)...) // the attributes themselves are in no estimate
+			writes = append(writes, n.w())
+		}
+		before := n.Machine.Shares.Charged()
+		if tenants > 1 {
+			n.Memory.Room.Store(before + free)
+		}
+		n.Memory.NodeRoom.Store(before + free)
+		n.Memory.Margin.Store(limit / 10)
+		var writing sync.WaitGroup
+		for _, w := range writes {
+			writing.Go(func() { _, _, _ = n.Outcomes.Respond(n.ctx, w, now(), wide(1, 30+300/tenants), nil) })
+		}
+		writing.Wait()
+		if got := n.Machine.Shares.Charged() - before; got < free/2 || got > free+limit/10 {
+			t.Errorf("%d tenants took %d bytes of %d that were free, want a tenth of the limit more at most", tenants, got, free)
+		}
+		n.Memory.NodeRoom.Store(before - limit/10) // something else has grown
+		_, _, err := n.Registry.UpdateModel(n.ctx, n.w(), m.ID, with(t, catalogue.ModelFields{}, "config", `{}`))
+		if e, _ := errors.AsType[*decision.Error](err); e == nil || e.Reason != "memory_full" && !core.OverQuota(err) {
+			t.Errorf("one of %d tenants changes a model beyond the margin: %v, want it refused", tenants, err)
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"math"
 	"os"
 	"path"
@@ -25,6 +26,8 @@ import (
 // So a node whose live memory comes near its limit refuses the writes that make the
 // replicated state grow, before the system ends the process. Scores, reads and deletions
 // go on. Writes that other nodes take still arrive through the log.
+// The live memory is known only after a collection, and a second of writes can fill a node.
+// So what the accounts were charged since then counts too.
 // Before that, the largest tenants are refused alone: see quota.go.
 
 // The shares of the limit at which growth is refused, and below which it is taken again.
@@ -33,6 +36,9 @@ const (
 	memoryFull  = 0.80
 	memoryAgain = 0.75
 )
+
+// marginPart is the part of the limit that is the Margin.
+const marginPart = 10
 
 // collectInterval is how often the live memory is measured again while it is short: a
 // collection walks all of it, and scores need the processor too.
@@ -43,6 +49,9 @@ type Memory struct {
 	Limit uint64 // bytes; 0: none
 	live  func() uint64
 	Full  atomic.Bool
+	// Margin is how many bytes a full node may still grow by: the outcomes under way may need so
+	// many, and changes of models are taken up to it.
+	Margin atomic.Int64
 	Quota
 
 	collected time.Time // when collect last ran a collection; its caller's alone
@@ -52,6 +61,8 @@ type Memory struct {
 func NewMemory(limit int64, of *machine.Machine) *Memory {
 	m := &Memory{Limit: uint64(limit), live: liveMemory, Quota: Quota{machine: of, least: limit / leastQuota}}
 	m.Room.Store(noQuota)
+	m.NodeRoom.Store(noQuota)
+	m.Margin.Store(cmp.Or(limit/marginPart, noQuota))
 	return m
 }
 
@@ -134,6 +145,7 @@ func (m *Memory) Watch(log zerolog.Logger) {
 	}
 	full := m.look()
 	m.share(int64(memoryFull*float64(m.Limit)), int64(m.live()), m.machine.Shares.Charged(), measured, tenants)
+	full = full || m.free() < 0
 	if full == m.Full.Swap(full) {
 		return
 	}
@@ -177,9 +189,25 @@ func (m *Memory) admit(kind command.Kind, tenant string) error {
 // Admit refuses a tenant's write that may need so many bytes, while memory runs short for the node
 // or for the tenant. The tenant "" has no quota.
 func (m *Memory) Admit(tenant string, bytes int64) error {
-	if !m.Full.Load() {
-		return m.Fits(tenant, bytes)
+	if m.Full.Load() || m.free() < 0 {
+		return errFull()
 	}
+	return m.Fits(tenant, bytes)
+}
+
+// Fits refuses a write that may need so many bytes, unless the tenant has them left. Unlike Admit
+// it refuses no small tenant when the node is full, until the margin is used up too.
+func (m *Memory) Fits(tenant string, bytes int64) error {
+	if err := m.fitsQuota(tenant, bytes); err != nil {
+		return err
+	}
+	if bytes > m.free()+m.Margin.Load() {
+		return errFull()
+	}
+	return nil
+}
+
+func errFull() error {
 	return &decision.Error{
 		Kind: decision.KindUnavailable, Reason: "memory_full",
 		Msg: "the memory of this node runs short: it takes no outcomes, models or other writes that need memory; scores go on",

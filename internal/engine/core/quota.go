@@ -26,7 +26,9 @@ const (
 // Quota refuses the writes of a tenant that would take the memory of the others. It is decided on
 // the node that takes the write; applying the log does not depend on it.
 type Quota struct {
-	// Room is how many bytes may be charged to all accounts before the node is full.
+	// NodeRoom is how many bytes may be charged to all accounts before the node is full.
+	NodeRoom atomic.Int64
+	// Room is the same where several tenants share it, else noQuota.
 	Room     atomic.Int64
 	Refusals atomic.Uint64
 
@@ -67,12 +69,16 @@ func (q *Quota) share(full, live, charged, measured int64, tenants int) {
 		q.other = min(max(q.other, live-max(owned, q.lastOwned)), live-min(owned, q.lastOwned))
 	}
 	q.lastLive, q.lastOwned = live, owned
+	room := full - q.other - measured
+	q.NodeRoom.Store(room)
 	if tenants < 2 {
-		q.Room.Store(noQuota)
-		return
+		room = noQuota
 	}
-	q.Room.Store(full - q.other - measured)
+	q.Room.Store(room)
 }
+
+// free returns how many more bytes all tenants may take, which is negative on a full node.
+func (q *Quota) free() int64 { return q.NodeRoom.Load() - q.machine.Shares.Charged() }
 
 // Left returns how many more bytes a tenant may take, which is negative beyond its quota. It takes
 // no lock and does not allocate.
@@ -89,9 +95,8 @@ func (q *Quota) Left(tenant string) int64 {
 	return max((quotaFactor*free-own)/(quotaFactor+1), q.least-own) // what it takes is not free any more
 }
 
-// Fits refuses a write that may need so many bytes, unless the tenant has them left. Unlike Admit
-// it refuses no small tenant when the node is full.
-func (q *Quota) Fits(tenant string, bytes int64) error {
+// fitsQuota refuses a write that may need more bytes than the tenant has left.
+func (q *Quota) fitsQuota(tenant string, bytes int64) error {
 	left := q.Left(tenant)
 	if bytes <= left {
 		return nil
@@ -115,7 +120,7 @@ func (q *Quota) Fits(tenant string, bytes int64) error {
 
 const reasonQuota = "tenant_memory"
 
-// OverQuota reports whether an error is a refusal of Fits.
+// OverQuota reports whether an error is a refusal at a tenant's quota.
 func OverQuota(err error) bool {
 	e, ok := errors.AsType[*decision.Error](err)
 	return ok && e.Reason == reasonQuota

@@ -42,13 +42,18 @@ func (s *Outcomes) record(ctx context.Context, w *core.Write, outcomes []Input, 
 func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, families int, outcomes []Input, checked []Result) (end int, _ []Result, _ core.Receipt, _ error) {
 	shares, tenant := &s.Machine.Shares, w.Principal.TenantID
 	share, updates := shares.Of(tenant), shares.Updates()
-	weights := min(updates*admission.UpdateWeights, s.Memory.Left(tenant)/admission.WeightBytes/2) // half: two may be under way
+	margin := s.Memory.Margin.Load()
+	weights := min(updates*admission.UpdateWeights, min(s.Memory.Left(tenant), margin)/admission.WeightBytes/2) // half: two may be under way
 	p := s.cut(tenant, outcomes, checked, share.Portion(families, updates), max(weights, 0))
 	if p.weights > admission.MaxWeights {
 		return p.end, []Result{{Err: admission.ErrTooWide(p.weights)}}, core.Receipt{}, nil
 	}
 	outcomes, checked = outcomes[:p.end], checked[:p.end]
 	place, err := shares.Enter(ctx, share, p.valid, familiesOf(outcomes), p.weights, updates)
+	bytes := p.weights * admission.WeightBytes // each weight may be new
+	if err == nil {
+		place, err = shares.Reserve(ctx, place, bytes, margin)
+	}
 	if err != nil {
 		return 0, nil, core.Receipt{}, err
 	}
@@ -59,7 +64,10 @@ func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, families i
 			return 0, nil, core.Receipt{}, nil
 		}
 	}
-	if err := s.Memory.Admit(tenant, p.weights*admission.WeightBytes); err != nil { // each weight may be new
+	if place.Waited && p.valid > 1 && bytes > s.Memory.Left(tenant) { // a smaller portion may still fit
+		return 0, nil, core.Receipt{}, nil
+	}
+	if err := s.Memory.Admit(tenant, bytes); err != nil {
 		return 0, nil, core.Receipt{}, err
 	}
 	results, receipt, err := s.proposeOutcomes(ctx, w, outcomes, checked, p.valid)

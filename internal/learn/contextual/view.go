@@ -22,8 +22,9 @@ type view struct {
 }
 
 // Crosses returns what the cost of an outcome depends on: attributes of offers, and columns.
+// A new model reports one column: without any, the columns that an outcome adds would not count.
 func (v *view) Crosses() (traits, columns, pairs int) {
-	return len(v.traits.inputs), len(v.customer.groups), 0
+	return len(v.traits.inputs), max(len(v.customer.groups), 1), 0
 }
 
 // leastAlpha is the share below which nothing is drawn: draws would differ only in

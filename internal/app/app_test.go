@@ -322,6 +322,19 @@ func TestDrainDelay(t *testing.T) {
 	}
 }
 
+func TestAnswersFitASmallNode(t *testing.T) {
+	for flags, want := range map[string]int64{
+		"--max-memory=268435456":                              32 << 20,
+		"--max-memory=8589934592":                             256 << 20,
+		"--max-memory=268435456 --max-answer-bytes=134217728": 128 << 20,
+	} {
+		config := defaults(t, strings.Fields(flags)...)
+		if got, err := config.engineConfig(); err != nil || got.Limits.MaxAnswerBytes != want {
+			t.Errorf("%s: got %d (%v), want %d", flags, got.Limits.MaxAnswerBytes, err, want)
+		}
+	}
+}
+
 // Scores are never refused, so the decisions that they leave must fit the node.
 func TestDecisionsFitASmallNode(t *testing.T) {
 	for _, tt := range []struct {

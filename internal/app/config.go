@@ -78,7 +78,7 @@ type Config struct {
 	MaxHistoryDays      int64         `env:"PRAETOR_MAX_HISTORY_DAYS" default:"400" placeholder:"N" help:"Days an interaction is stored (${env}; ${default})."`
 	MaxSummaryCustomers int64         `env:"PRAETOR_MAX_SUMMARY_CUSTOMERS" default:"5000000" placeholder:"N" help:"Customers with summaries, per tenant (${env}; ${default})."`
 	CustomersInMemory   int64         `env:"PRAETOR_CUSTOMERS_IN_MEMORY" default:"5000000" placeholder:"N" help:"How many of them are in this node's memory, per tenant; the others are on its disk, and a score reads them there (${env}; ${default})."`
-	MaxAnswerBytes      int64         `env:"PRAETOR_MAX_ANSWER_BYTES" default:"268435456" placeholder:"N" help:"Memory of the answers stored 24 hours for idempotency keys (${env}; ${default})."`
+	MaxAnswerBytes      *int64        `env:"PRAETOR_MAX_ANSWER_BYTES" placeholder:"N" help:"Memory of the answers stored 24 hours for idempotency keys (${env}; 256 MiB, at most an eighth of --max-memory)."`
 	MaxMemory           int64         `env:"PRAETOR_MAX_MEMORY" placeholder:"N" help:"Bytes of memory that the node may take; at 80 % in use it refuses outcomes, new models and other writes that need memory (${env}; GOMEMLIMIT, else nine tenths of the container's or machine's memory)."`
 	MaxModels           int64         `env:"PRAETOR_MAX_MODELS" default:"2000" placeholder:"N" help:"Models per tenant (${env}; ${default})."`
 	MaxAuditEntries     int64         `env:"PRAETOR_MAX_AUDIT_ENTRIES" default:"1000000" placeholder:"N" help:"Entries stored of a tenant's audit log (${env}; ${default})."`
@@ -212,7 +212,7 @@ func (c *Config) engineConfig() (engine.Config, error) {
 	cfg.MaxDrop, cfg.RollbackWindow, cfg.CustomersInMemory = c.MaxDrop, c.RollbackWindow, c.CustomersInMemory
 	cfg.Limits = engine.Limits{
 		MaxHistoryRows: c.MaxHistoryRows, MaxHistoryDays: c.MaxHistoryDays,
-		MaxSummaryCustomers: c.MaxSummaryCustomers, MaxAnswerBytes: c.MaxAnswerBytes,
+		MaxSummaryCustomers: c.MaxSummaryCustomers, MaxAnswerBytes: memoryBound(c.MaxAnswerBytes, cfg.Limits.MaxAnswerBytes, cfg.MaxMemory/8),
 		MaxModels: c.MaxModels, MaxAuditEntries: c.MaxAuditEntries, MaxAuditDays: c.MaxAuditDays,
 	}
 	cfg.Cluster.NodeID, cfg.Cluster.Version, cfg.Cluster.Clock = c.NodeID, c.Version, wallClock(c.Data)

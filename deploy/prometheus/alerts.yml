@@ -199,3 +199,10 @@ groups:
         annotations:
           summary: "{{ $value | printf \"%.0f\" }} webhooks do not take their messages"
           runbook: docs/runbook.md#praetorwebhooksfail
+
+      - alert: PraetorWebhookDisabled
+        expr: max by (job) (praetor_webhooks_given_up) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | printf \"%.0f\" }} webhooks were disabled after failures, and get no events"
+          runbook: docs/runbook.md#praetorwebhookdisabled

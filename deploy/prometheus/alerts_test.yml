@@ -144,3 +144,19 @@ tests:
             exp_annotations:
               summary: The cluster has no backup
               runbook: docs/runbook.md#praetorbackupfails
+
+  - name: a webhook answers 410
+    interval: 1m
+    input_series:
+      - series: 'praetor_webhooks_given_up{job="praetor", instance="n1"}'
+        values: '0 0 1 1'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: PraetorWebhookDisabled
+      - eval_time: 3m
+        alertname: PraetorWebhookDisabled
+        exp_alerts:
+          - exp_labels: {severity: warning, job: praetor}
+            exp_annotations:
+              summary: 1 webhooks were disabled after failures, and get no events
+              runbook: docs/runbook.md#praetorwebhookdisabled

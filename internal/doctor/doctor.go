@@ -56,6 +56,7 @@ var symptoms = []symptom{
 	{"praetor_models_faulted", above(0), Ailment{"praetormodelfaulted", "a model is out of service", "praetor monitor shows which; restore one of its versions, or reset its learning"}},
 	{"praetor_optimizations_faulted", above(0), Ailment{"praetormodelfaulted", "an optimization is out of service", "the node's log says which, and why"}},
 	{"praetor_webhooks_failing", above(0), Ailment{"praetorwebhooksfail", "a webhook does not take its messages", "praetor webhooks list shows the last answers"}},
+	{"praetor_webhooks_given_up", above(0), Ailment{"praetorwebhookdisabled", "a webhook was disabled after failures, and gets no events", "praetor webhooks list shows which; mend its endpoint and enable it, or delete it"}},
 	{"praetor_decisions_not_sampled_total", func(v float64, m client.NodeMetrics) bool {
 		return v > 0.01*(v+m["praetor_decisions_remembered_total"])
 	}, Ailment{"praetordecisionsnotlearned", "more than 1 % of the decisions since the start are not remembered, so their outcomes are not learned", "raise --decision-bytes, or shorten the models' reward window"}},

@@ -118,9 +118,12 @@ func (s *Set) Publish() {
 
 // Metrics implements part.Measured.
 func (s *Set) Metrics(events func(tenantID string) event.View) []part.Metric {
-	enabled, failing, pending := 0, 0, 0
+	enabled, failing, givenUp, pending := 0, 0, 0, 0
 	for _, r := range s.Published() {
 		if !r.Enabled {
+			if r.DisabledReason != DisabledByRequest {
+				givenUp++
+			}
 			continue
 		}
 		enabled++
@@ -134,6 +137,7 @@ func (s *Set) Metrics(events func(tenantID string) event.View) []part.Metric {
 		{Name: "webhooks", Help: "Webhooks that are enabled.", Value: enabled},
 		{Name: "webhooks_failing", Help: "Enabled webhooks that did not take their last message.", Value: failing},
 		{Name: "webhook_events_pending", Help: "Events that enabled webhooks are to be sent.", Value: pending},
+		{Name: "webhooks_given_up", Help: "Webhooks that were disabled since they answered 410 or failed for five days.", Value: givenUp},
 	}
 }
 

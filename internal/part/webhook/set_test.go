@@ -180,6 +180,29 @@ func TestReports(t *testing.T) {
 	}
 }
 
+// A webhook that its endpoint's failures disabled is in a metric, until somebody disables it by hand.
+func TestAWebhookThatWasGivenUpIsCounted(t *testing.T) {
+	s := NewSet()
+	put(t, s, "a")
+	want := func(when string, n int) {
+		t.Helper()
+		s.Publish()
+		for _, m := range s.Metrics(func(string) event.View { return event.View{} }) {
+			if m.Name == "webhooks_given_up" && m.Value == n {
+				return
+			}
+		}
+		t.Errorf("%s: webhooks_given_up is not %d", when, n)
+	}
+	want("at first", 0)
+	s.Report(&Report{TenantID: "t", ID: "a", Revision: 1, Failures: 1, FailingSince: start, LastFailure: start, Gone: true}, start)
+	want("after 410", 1)
+	if _, err := s.Update("t", "a", &Fields{Enabled: new(bool)}, start); err != nil {
+		t.Fatal(err)
+	}
+	want("disabled by hand", 0)
+}
+
 func TestWhatTheLogDropsIsMissed(t *testing.T) {
 	s := NewSet()
 	put(t, s, "all")

@@ -83,7 +83,8 @@ func (n *node) wantLake(dir string) {
 		if i := slices.IndexFunc(got, func(id string) bool { return !slices.Contains(want, id) }); i >= 0 && len(got) >= len(want) {
 			n.t.Logf("the lake still has %s", got[i])
 		}
-		return slices.Equal(got, want)
+		written := core.Part[*lake.Lake](n.Core).State().Written > n.Machine.Directory.Tenants()[n.tenant].CreatedAt
+		return slices.Equal(got, want) && written
 	})
 }
 
@@ -342,6 +343,36 @@ func TestLakeAfterARestore(t *testing.T) {
 	n.wantLake(dir)
 	n.stop()
 	fromBackup(t, backup, 0, into(dir)).wantLake(dir)
+}
+
+// A tenant does not read the files of one with its id that was made after the restored backup.
+func TestLakeOfATenantThatARestoreLostIsNotRead(t *testing.T) {
+	dir := t.TempDir()
+	n := fresh(t, into(dir))
+	n.record(mixed(10)...)
+	n.wantLake(dir)
+	backup := n.backup()
+	n.newTenant("late")
+	n.tenant = "late"
+	n.record(mixed(20)...)
+	n.wantLake(dir)
+	n.stop()
+
+	n = fromBackup(t, backup, 0) // it writes no lake by itself
+	n.newTenant("late")
+	config := lakes.DefaultConfig()
+	config.Location = dir
+	store, err := lakes.Open(&config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, all := lakes.New(n.Core, config, store, nil), lakes.Period{To: decision.DateOf(now()) + 1}
+	_, err = l.Outcomes(n.ctx, "late", all)
+	wantError(t, "Outcomes() before a writing", err, decision.KindUnprocessable, "")
+	lakes.NewWriter(l).Look(n.ctx, time.Now().Add(time.Second))
+	if got, err := l.Outcomes(n.ctx, "late", all); err != nil || got.Rows != 0 {
+		t.Errorf("Outcomes() after a writing = %+v, %v, want none", got, err)
+	}
 }
 
 // The history waits for a lake from the start, and the lag counts, also if nothing was ever written.

@@ -33,6 +33,11 @@ func (l *Lakes) Outcomes(ctx context.Context, tenant string, p Period) (*Outcome
 	if l.state().Leaving(tenant) {
 		return nil, decision.Errorf(decision.KindUnprocessable, "the lake has nothing of this tenant until the files of a deleted one with its id are removed; train on the history, or later")
 	}
+	// A restored backup does not know the tenants that were made after it. The first writing for a
+	// new tenant with the id of one of them removes its interactions.
+	if t, s := l.Machine.Directory.Tenants()[tenant], l.state(); s.Position(t.Ordinal).Through == 0 && s.Written <= t.CreatedAt {
+		return nil, decision.Errorf(decision.KindUnprocessable, "the lake was not written since this tenant was made; train on the history, or later")
+	}
 	files, err := lakefile.Days(ctx, l.store, tenant, p.From, p.To)
 	if err != nil {
 		return nil, l.unreadable(err)

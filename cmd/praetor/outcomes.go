@@ -78,6 +78,8 @@ func (c *outcomesImport) Run(ctx context.Context, env *environment) error {
 	sum := importSummary{ImportID: c.ImportID, Errors: []string{}}
 	if err := c.send(ctx, engine, file, &sum); errors.Is(err, errNameTaken) {
 		return fmt.Errorf("import %s: %w", c.ImportID, err)
+	} else if errors.Is(err, errNotRepeatable) {
+		return err
 	} else if err != nil {
 		return fmt.Errorf("after %d outcomes: %w; run it again to go on", sum.Recorded+sum.Duplicates, err)
 	}
@@ -90,6 +92,8 @@ func (c *outcomesImport) Run(ctx context.Context, env *environment) error {
 	return nil
 }
 
+var errNotRepeatable = errors.New("a second run could count its outcomes twice, so nothing was recorded")
+
 // checkRepeatable refuses an import that exists and whose idempotency keys are forgotten.
 func (c *outcomesImport) checkRepeatable(ctx context.Context, engine *client.Client) error {
 	found, err := engine.Import(c.ProvideLimited(ctx), c.ImportID)
@@ -98,8 +102,7 @@ func (c *outcomesImport) checkRepeatable(ctx context.Context, engine *client.Cli
 		return nil // a new import, or an engine that is too old to say
 	}
 	if err == nil && !found.Repeatable {
-		return fmt.Errorf("import %s exists, and a second run could count its outcomes twice, so nothing was recorded; "+
-			"give another file its own --import-id, or first run: praetor outcomes undo %[1]s", c.ImportID)
+		return fmt.Errorf("import %s exists, and %w; give another file its own --import-id, or first run: praetor outcomes undo %[1]s", c.ImportID, errNotRepeatable)
 	}
 	return err
 }
@@ -130,6 +133,11 @@ func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.
 	flush := func() error {
 		if len(batch) == 0 {
 			return nil
+		}
+		if sum.Duplicates > 0 && sum.Recorded == 0 { // other outcomes may evict the keys of the first run meanwhile
+			if err := c.checkRepeatable(ctx, engine); err != nil {
+				return err
+			}
 		}
 		done, err := c.sendBatch(ctx, engine, batch)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/praetor-engine/praetor/api"
@@ -35,5 +36,30 @@ func TestImportWideOutcomes(t *testing.T) {
 	}
 	if code, out, errs := command(t, "outcomes import "+file+" --key prk_test --url "+f.URL); code != exitOK || !strings.Contains(out, "recorded 400 outcomes") {
 		t.Errorf("got exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// A second run stops when the idempotency keys of the first begin to be forgotten.
+func TestImportStopsWhenItsKeysAreEvicted(t *testing.T) {
+	clearEnvironment(t)
+	var batches atomic.Int32
+	f := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Method == http.MethodGet:
+			fmt.Fprintf(w, `{"repeatable":%t}`, batches.Load() == 0)
+		case batches.Add(1) == 1:
+			fmt.Fprint(w, `{"duplicates":1}`)
+		default:
+			fmt.Fprint(w, `{"succeeded":1}`)
+		}
+	}))
+	defer f.Close()
+	file := filepath.Join(t.TempDir(), "july.ndjson")
+	if err := os.WriteFile(file, []byte(strings.Repeat(`{"customerId":"c","outcome":"accept"}`+"\n", 2)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	code, out, errs := command(t, "outcomes import "+file+" --key prk_test --url "+f.URL)
+	if code != exitFailed || batches.Load() != 1 || !strings.Contains(errs, "outcomes undo july") || strings.Contains(errs, "run it again") {
+		t.Errorf("got exit code %d after %d requests: %s%s", code, batches.Load(), out, errs)
 	}
 }

@@ -84,7 +84,9 @@ func (n *Node) housekeep() {
 		select {
 		case <-renewal:
 			// It waits like a snapshot, so the log still reaches back an interval for followers.
-			at, renewing = time.After(time.Until(earliest)), true
+			// The wait counts from when it was due, so restarts do not begin it again.
+			latest := time.UnixMilli(n.renewed.Load()).Add(n.renewalPeriod() + n.cfg.SnapshotInterval)
+			at, renewing = time.After(min(time.Until(earliest), time.Until(latest))), true
 		case <-n.due:
 			if at == nil {
 				at = time.After(time.Until(earliest))

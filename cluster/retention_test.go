@@ -57,6 +57,7 @@ func TestARestartDoesNotPutOffTheRenewal(t *testing.T) {
 	long := time.Now().Add(-cfg.LogRetention)
 	must(t, logs.SetUint64([]byte(logstore.RewrittenKey), uint64(long.UnixMilli())))
 	must(t, logs.Close())
+	cfg.SnapshotInterval = time.Hour // longer than the node runs
 	n = open(t, cfg, &counter{})
 	eventually(t, "a renewal", func() bool { s := n.Status(); return s.LogRewritten.After(long) && s.SnapshotIndex > 0 })
 }

@@ -86,6 +86,20 @@ func (b *bodyReader) readAll(dst []byte, most int, from func() sender) ([]byte, 
 	return dst, nil
 }
 
+// takeDecoded counts n more bytes for what a large body is decoded to, until free. It counts at
+// most up to a key's share, so that every body has room alone.
+func (b *bodyReader) takeDecoded(n int) error {
+	n = min(n, int(b.budget.most/2)-b.taken)
+	if b.taken == 0 || n <= 0 {
+		return nil
+	}
+	if !b.budget.take(b.from, int64(b.taken), int64(n)) {
+		return errBodyMemory
+	}
+	b.taken += n
+	return nil
+}
+
 // free gives the memory of a body back to the budget.
 func (b *bodyReader) free() {
 	if b.taken > 0 {

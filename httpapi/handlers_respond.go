@@ -57,6 +57,9 @@ type outcomeFailure struct {
 	err   error
 }
 
+// valueBytes is about the memory of one value of an outcome, from its decoding to the answer.
+const valueBytes = 128
+
 // leastOutcome is the size of a small outcome in JSON.
 const leastOutcome = len(`{"customerId":"c","outcome":"click"}`)
 
@@ -65,6 +68,9 @@ const leastOutcome = len(`{"customerId":"c","outcome":"click"}`)
 func (s *Server) respondBulk(rq *request) error {
 	backlog := s.engine.Outcomes.Backlog(rq.tenant())
 	if err := backlog.Check(); err != nil { // it may have filled while the body arrived
+		return err
+	}
+	if err := rq.stream.takeDecoded(valueBytes * bytes.Count(rq.body, []byte{','})); err != nil {
 		return err
 	}
 	counted := min(len(rq.body)/leastOutcome, maxOutcomes) // until the number is known

@@ -229,3 +229,19 @@ func TestBulkRequestsBeyondTheBacklog(t *testing.T) {
 	}
 	a.must(201, post, "/api/v1/respond", a.service, one)
 }
+
+// Decoded outcomes are many times larger than their JSON, and count as memory of bodies.
+func TestDecodedOutcomesCountAsBodies(t *testing.T) {
+	a := startAPI(t)
+	const bulk = "/api/v1/respond/bulk"
+	one := `{"customerId":"c","outcome":"accept","attributes":{` + numbered(100, `"a%d":1`) + `}}`
+	body := `{"outcomes":[` + strings.Repeat(one+",", 19) + one + "]}"
+	others := a.bodies.most - 4*int64(len(body))
+	a.bodies.take(sender{1, 2}, 0, others)
+	if r := a.must(503, post, bulk, a.service, body); r.failure(t).Reason != rejectMem {
+		t.Errorf("got %s, want %s", r.body, rejectMem)
+	}
+	a.bodies.free(sender{1, 2}, others)
+	a.must(200, post, bulk, a.service, body)
+	waitFor(t, func() bool { return a.bodies.used.Load() == 0 })
+}

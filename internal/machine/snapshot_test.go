@@ -52,7 +52,7 @@ func TestRestoreWithoutOneModel(t *testing.T) {
 			t.Error("the states are not those of the snapshot")
 		}
 		d := r.digest()
-		if want := fingerprint([]byte("no state"), []byte("no evidence")); d.Models["bad"] != want || len(d.Outdated) > 0 {
+		if want := state.Fingerprint([]byte("no state"), []byte("no evidence")); d.Models["bad"] != want || len(d.Outdated) > 0 {
 			t.Errorf("digest %s, outdated %v, want %s and none", d.Models["bad"], d.Outdated, want)
 		}
 	}

@@ -1,10 +1,14 @@
 package state
 
 import (
+	"context"
 	"fmt"
 	"hash/fnv"
 	"maps"
 	"slices"
+
+	"github.com/praetor-engine/praetor/actors"
+	"github.com/praetor-engine/praetor/internal/decision"
 )
 
 // Digest is a fingerprint of everything replicated as of one log index, to compare
@@ -37,6 +41,61 @@ func (d Digest) Sum() string {
 	}
 	for _, part := range slices.Sorted(maps.Keys(d.Parts)) {
 		fmt.Fprintf(h, "part %s %s\n", part, d.Parts[part])
+	}
+	return fmt.Sprintf("%016x", h.Sum64())
+}
+
+// PendingDigest is a digest whose models are still answering.
+type PendingDigest struct {
+	Digest
+	CapturedModels []CapturedModel
+	CapturedParts  []Captured
+}
+
+// Wait completes the digest.
+func (p *PendingDigest) Wait(ctx context.Context) (Digest, error) {
+	d := p.Digest
+	registry := fnv.New64a()
+	for _, part := range p.CapturedParts {
+		form, err := part.Encode(nil)
+		if err != nil {
+			return d, err
+		}
+		if part.Later && len(form) == 0 {
+			continue
+		}
+		d.Parts[part.Name] = Fingerprint(form)
+		if part.Name != Monitoring {
+			_, _ = registry.Write(form)
+		}
+	}
+	d.Registry, d.Monitoring = fmt.Sprintf("%016x", registry.Sum64()), d.Parts[Monitoring]
+	for _, c := range p.CapturedModels {
+		select {
+		case captured := <-c.State():
+			d.Models[c.ID] = digestOf(captured)
+			if captured.Outdated {
+				d.Outdated = append(d.Outdated, c.ID)
+			}
+		case <-ctx.Done():
+			return d, decision.Errorf(decision.KindUnavailable, "model %s did not answer in time", c.ID)
+		}
+	}
+	return d, nil
+}
+
+func digestOf(c actors.Captured) string {
+	if c.Fault != nil {
+		return fmt.Sprintf("fault@%d", c.Fault.Index)
+	}
+	return Fingerprint(c.State, c.Evidence)
+}
+
+// Fingerprint is the form in which a digest has a state.
+func Fingerprint(parts ...[]byte) string {
+	h := fnv.New64a()
+	for _, b := range parts {
+		_, _ = h.Write(b)
 	}
 	return fmt.Sprintf("%016x", h.Sum64())
 }

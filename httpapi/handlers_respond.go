@@ -130,13 +130,18 @@ func (rq *request) shareKey() {
 		return
 	}
 	mem := &rq.outcomes
-	sum := sha256.Sum256([]byte(rq.idempotencyKey)) // a bound on the length
-	prefix := "bulk:" + hex.EncodeToString(sum[:16]) + ":"
+	prefix := keyPrefix(rq.idempotencyKey)
 	for i := range mem.inputs {
 		if mem.inputs[i].IdempotencyKey == "" {
 			mem.inputs[i].IdempotencyKey = prefix + strconv.Itoa(mem.places[i])
 		}
 	}
+}
+
+// keyPrefix begins the keys that are made from a request's.
+func keyPrefix(key string) string {
+	sum := sha256.Sum256([]byte(key)) // a bound on the length
+	return "bulk:" + hex.EncodeToString(sum[:16]) + ":"
 }
 
 // bulkBody reads the outcomes that can be read into the outcome memory, the

@@ -1,12 +1,14 @@
 package httpapi
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/valyala/fasthttp"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/optimizations"
 	"github.com/praetor-engine/praetor/internal/factorial"
 )
@@ -23,7 +25,7 @@ func (s *Server) ingest(rq *request, rewards bool) error {
 		return err
 	}
 	w := rq.write()
-	w.IdempotencyKey, w.Fingerprint = "", 0 // events have their own
+	keyEvents(events, &w)
 	r, receipt, err := s.engine.Optimizations.Ingest(rq.ctx, w, rewards, events, decision.TimeOf(s.now()))
 	if err != nil {
 		return err
@@ -45,6 +47,22 @@ func (s *Server) ingest(rq *request, rewards bool) error {
 		status = fasthttp.StatusMultiStatus
 	}
 	return rq.replyV2(status, answer)
+}
+
+// keyEvents moves the request's idempotency key to the events that have none. It includes the
+// request's fingerprint: nothing compares an event with the first one of its key, so another
+// request with the same key would lose events.
+func keyEvents(events []optimizations.IngestEvent, w *core.Write) {
+	if w.IdempotencyKey == "" {
+		return
+	}
+	prefix := keyPrefix(w.IdempotencyKey + " " + strconv.FormatUint(w.Fingerprint, 16))
+	for i := range events {
+		if events[i].IdempotencyKey == "" {
+			events[i].IdempotencyKey = prefix + strconv.Itoa(i)
+		}
+	}
+	w.IdempotencyKey, w.Fingerprint = "", 0
 }
 
 // commonRefusal returns the first refusal when all are of its kind.

@@ -522,6 +522,31 @@ func TestVisitorsAreFreedAndTheResultsStay(t *testing.T) {
 	a.must(200, post, path+"/serve", a.viewer, `{"anonymous_id":"v0"}`)
 }
 
+func TestIngestHonoursTheIdempotencyKey(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	for path, event := range map[string]string{
+		"exposures": fmt.Sprintf(`{"anonymous_id":"v","optimization_id":%q,"variant":{"headline":"long","badge":true}}`, o.ID),
+		"rewards":   `{"anonymous_id":"v","name":"signup"}`,
+	} {
+		for i, c := range []struct {
+			key, events          string
+			accepted, duplicates int
+		}{
+			{"k1", event + "," + event, 2, 0},
+			{"k1", event + "," + event, 0, 2},
+			{"k2", event + "," + event, 2, 0},
+			{"k1", event, 1, 0}, // another request loses no event to the first
+		} {
+			var got struct{ Accepted, Duplicates int }
+			a.must(200, post, "/api/v2/ingest/"+path, a.editor, `{"events":[`+c.events+`]}`, "Idempotency-Key: "+c.key).into(t, &got)
+			if got.Accepted != c.accepted || got.Duplicates != c.duplicates {
+				t.Errorf("%s, request %d: got %+v, want %d accepted and %d duplicates", path, i, got, c.accepted, c.duplicates)
+			}
+		}
+	}
+}
+
 func TestIngest(t *testing.T) {
 	a := startAPI(t)
 	o := a.optimization(fmt.Sprintf(pageBody, "mab", 0))

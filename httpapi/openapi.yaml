@@ -21,9 +21,12 @@ info:
 
     Unknown fields in a body are ignored; `?strict=true` or `Prefer: handling=strict` refuses them, but for what is within
     `config`, `modelState` and other objects whose fields are a model type's own. Bodies are UTF-8 JSON of at
-    most 1 MiB, where a route does not say more; a duplicated field is refused. Times are RFC 3339 in UTC with milliseconds.
+    most 1 MiB, where a route does not say otherwise; a duplicated field is refused. Times are RFC 3339 in UTC, with milliseconds in /api/v1.
 
-    Lists take `limit` (1 to 100, 50 by default) and `cursor`, and come newest first. The audit log has `page` for `cursor`.
+    Lists take `limit` (1 to 100, 50 by default) and `cursor`, and come newest first, where a route does not say otherwise. The audit log has `page` for `cursor`.
+    /api/v2 has `offset` for optimizations; its other lists come whole.
+
+    Any route may also answer 405 (another method), 408 (the request arrived too slowly), 431 (headers of more than 16 KiB) and 413 (the answer would be larger than the node's memory for answers).
   license:
     name: Apache-2.0
     identifier: Apache-2.0
@@ -95,6 +98,7 @@ paths:
       tags: [models]
       x-role: editor
       summary: Create a model
+      description: A key that is taken is 400. A tenant may have `--max-models` models (2000); one more is 422 with the reason `too_many_models`.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -116,7 +120,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Model"}
-              example: {id: model_001, key: propensity-credit-card, name: Credit Card Propensity, description: "", modelType: bayesian, status: active, version: 3, trainingSamples: 12500, config: {}, targetField: converted, targetSchemaKey: customers, predictors: [income, credit_score], metrics: {auc: 0.78, accuracy: 0.82}, metricsHistory: [], learningConfig: {}, outcomeWeights: null, interactionFeatures: {}, evolutionConfig: {}, registryStatus: draft, family: Credit Card Propensity, lastTrainedAt: "2026-03-14T06:00:00.000Z", createdAt: "2026-01-20T10:00:00.000Z", updatedAt: "2026-03-14T06:00:00.000Z"}
+              example: {id: model_001, key: propensity-credit-card, name: Credit Card Propensity, description: "", modelType: scorecard, status: draft, version: 1, trainingSamples: 0, config: {}, targetField: converted, targetSchemaKey: null, predictors: [income, credit_score, tenure_months], metrics: {}, metricsHistory: [], learningConfig: {}, outcomeWeights: null, interactionFeatures: {}, evolutionConfig: {}, registryStatus: draft, family: Credit Card Propensity, lastTrainedAt: null, createdAt: "2026-01-20T10:00:00.000Z", updatedAt: "2026-01-20T10:00:00.000Z"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -124,6 +128,7 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "413": {$ref: "#/components/responses/PayloadTooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/RateLimited"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -134,7 +139,7 @@ paths:
       x-role: editor
       summary: Delete a model, named by the query
       parameters:
-        - {name: id, in: query, required: true, description: id of the model, schema: {type: string, minLength: 1, maxLength: 255}}
+        - {name: id, in: query, required: true, description: id or key of the model, schema: {type: string, minLength: 1, maxLength: 255}}
         - {$ref: "#/components/parameters/Force"}
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -189,7 +194,6 @@ paths:
           description: the job, with async=true
           headers:
             X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
-            X-Applied-Index: {$ref: "#/components/headers/AppliedIndex"}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
@@ -239,7 +243,7 @@ paths:
       x-role: editor
       summary: Change a model
       description: |
-        Only the given fields change. `version` stays. A `modelState` that the model type cannot load is 400 and changes nothing.
+        Only the given fields change. An object such as `config` or `learningConfig` replaces the old one whole: members that it lacks get their defaults. `version` stays. A `modelState` that the model type cannot load is 400 and changes nothing.
         `key` and `modelType` cannot be changed. Like all unknown fields they are ignored, or 400 with `?strict=true`.
         A champion that moves to another `family` stays one, and is refused (409) where there is one; moved by an `editor` it is a challenger there.
       parameters:
@@ -345,6 +349,7 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "413": {$ref: "#/components/responses/PayloadTooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/RateLimited"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -481,7 +486,7 @@ paths:
         - {$ref: "#/components/parameters/Strict"}
         - {$ref: "#/components/parameters/Prefer"}
       requestBody:
-        required: false
+        required: true
         content:
           application/json:
             schema: {$ref: "#/components/schemas/ResetOfferRequest"}
@@ -616,8 +621,8 @@ paths:
       summary: What needs attention
       description: The rules that models break now, by model. Paused and archived models have none. An alert that was put off has `snoozedUntil`.
       parameters:
-        - {name: modelId, in: query, schema: {type: string, maxLength: 255}}
         - {name: rule, in: query, schema: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing, answers_late]}}
+        - {name: modelId, in: query, description: "the id of a model, not its key", schema: {type: string, maxLength: 255}}
         - {name: severity, in: query, schema: {type: string, enum: [info, warning, critical]}}
         - {name: state, in: query, description: "those that stand, the newest 20 of each model that were closed, or both", schema: {type: string, enum: [open, closed, all], default: open}}
         - {$ref: "#/components/parameters/Limit"}
@@ -860,6 +865,7 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "413": {$ref: "#/components/responses/PayloadTooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/RateLimited"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
@@ -902,7 +908,7 @@ paths:
       x-role: editor
       summary: Forget what a model learned
       description: |
-        The state before it is stored as a version. A scorecard has nothing to forget: 400.
+        The state before it is stored as a version. A scorecard and an external_endpoint have nothing to forget: 400.
 
         With `input` the model forgets one input alone, such as a number whose scale wrong values spoilt, and goes on with the others; 404 where it
         has learned nothing of it. bayesian and online_learner learn it anew, logistic_regression with its next training; of the other types: 400.
@@ -1117,6 +1123,7 @@ paths:
       description: |
         A draft, or with `status: active` one that assigns at once. The champion's and the challengers' shares add up to 100 exactly, with two
         decimals at most. The models are there, each once. A family has one active experiment at most, and its champion is the family's where it has one: else 409.
+        A tenant may have 1000 experiments, 50 of them active (409).
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -1643,7 +1650,8 @@ paths:
       x-role: editor
       summary: Train a model
       description: |
-        Fewer than 50 interactions in the tenant, or labels of one class only, are 422. A model that was changed meanwhile is 409 and stays as it is.
+        Fewer than 50 interactions in the tenant, or labels of one class only, are 422. So is `source: lake` on a node without a lake. An external_endpoint cannot be trained: 400.
+        A model that is being trained already is 409. A model that was changed meanwhile is 409 and stays as it is. A trained model is `active`.
       parameters:
         - {$ref: "#/components/parameters/ModelID"}
         - {$ref: "#/components/parameters/Async"}
@@ -1671,7 +1679,6 @@ paths:
           description: the job, with async=true
           headers:
             X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
-            X-Applied-Index: {$ref: "#/components/headers/AppliedIndex"}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
@@ -1693,7 +1700,7 @@ paths:
       tags: [training]
       x-role: viewer
       summary: List the jobs
-      description: The jobs of all nodes that answer, the newest first. A node forgets its jobs when it restarts.
+      description: The jobs of all nodes that answer, the newest first. A node remembers 1000 that have ended, and forgets all when it restarts.
       parameters:
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Cursor"}
@@ -1749,6 +1756,7 @@ paths:
       tags: [training]
       x-role: editor
       summary: Cancel a job
+      description: The answer does not wait for the training to stop, so its status may still be `running`.
       parameters:
         - {$ref: "#/components/parameters/JobID"}
         - {$ref: "#/components/parameters/Tenant"}
@@ -1759,7 +1767,6 @@ paths:
           description: the job
           headers:
             X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
-            X-Applied-Index: {$ref: "#/components/headers/AppliedIndex"}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Job"}
@@ -1832,6 +1839,7 @@ paths:
       description: |
         The answer comes when a quorum has the outcome on disk. The same idempotency key again returns the first answer with 200 and `duplicate`; with other content it is 409.
         An outcome that names the `decisionId` of a `score-offer-set` needs nothing else. A decision that no node remembers is 404 with the reason `decision_unknown` unless the outcome brings its `customerId`. Where decisions of several families have the id and fit the outcome, the one that the same key asked for is taken. Otherwise it is 409 with the reason `decision_ambiguous`: send `modelId`. The first outcome that labels a decision is its label; later ones are recorded and not learned, also those for another offer. So report a closed offer with a neutral outcome if the customer may still accept another.
+        An outcome with too many attributes for the models that learn from it is 413 with the reason `outcome_too_wide`.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -1905,7 +1913,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/BulkResult"}
-              example: {processed: 2, succeeded: 1, failed: 1, duplicates: 0, errors: [{index: 1, error: {code: BAD_REQUEST, message: "outcome: want the key of an outcome type"}}]}
+              example: {processed: 2, succeeded: 1, failed: 1, duplicates: 0, errors: [{index: 1, error: {code: BAD_REQUEST, message: "outcomes[1].outcome: want the key of an outcome type, got \"nonsense\""}}]}
         "422":
           description: all failed
           headers:
@@ -2432,6 +2440,7 @@ paths:
       tags: [outcomes]
       x-role: editor
       summary: Change an outcome type
+      description: Of a system type only the name can be changed; anything else is 409.
       parameters:
         - {$ref: "#/components/parameters/OutcomeKey"}
         - {$ref: "#/components/parameters/Tenant"}
@@ -2887,7 +2896,7 @@ paths:
       summary: Take a piece of a tenant that moves here
       description: |
         `move` to `arriving`, or the first piece without an `attempt`, makes a tenant that is `arriving`: nobody can use it. When all are there, `move` to `entering` makes it what it was in the
-        other cluster. Delete it to give up. A piece may be sent again.
+        other cluster. Delete it to give up. A piece may be sent again. It may have 64 MiB.
       parameters:
         - {$ref: "#/components/parameters/TenantID"}
         - {name: attempt, in: query, description: "take the piece only if the tenant is `arriving` in this attempt; 409 otherwise", schema: {type: string, maxLength: 255}}
@@ -3265,6 +3274,7 @@ paths:
         "429": {$ref: "#/components/responses/RateLimited"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/Indeterminate"}
   /api/v2/optimizations:
     get:
       operationId: listOptimizations
@@ -3306,6 +3316,7 @@ paths:
       description: |
         The variants are all combinations of the design factors' levels, numbered from 1, the last factor fastest; at most 10 000. The first
         level of every factor is the baseline, which the held-out visitors get. Excluded combinations keep their numbers and are never served.
+        A `cmab` may have 3000 parameters of levels and their pairs (400). An organization may have 1000 optimizations, archived ones included (409).
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -3415,7 +3426,7 @@ paths:
       x-role: editor
       summary: Make a new model after the old one was deleted
       description: |
-        What was observed stays; train the new model to learn from it. While the optimization is `completed` this is 409.
+        What was observed stays; train the new model to learn from it. While the optimization has a model, or is `completed`, this is 409.
       parameters:
         - {$ref: "#/components/parameters/OptimizationID"}
         - {$ref: "#/components/parameters/Tenant"}
@@ -3520,6 +3531,7 @@ paths:
         Decided in memory by the node that is asked; all nodes give a visitor the same. The exposure is durable before the answer comes, unless it
         is a dry run, which writes nothing. A visitor keeps a variant for the conversion window, also when the model is trained meanwhile. A level or a
         factor of the context that is not known is no error. No key is needed where the optimization has `public_serve`. Archived: 409.
+        The body may have 64 KiB.
       security: [{bearer: []}, {apiKey: []}, {}]
       parameters:
         - {$ref: "#/components/parameters/OptimizationID"}
@@ -3651,6 +3663,7 @@ paths:
       description: |
         At most 500 events and 5 MB. Each is taken or rejected by itself; when all are rejected for the same reason the request is refused with it.
         Events may come late and in any order. An event with the idempotency key of an earlier one of its visitor counts as a duplicate.
+        Events without a key get one from `Idempotency-Key` and the body, so the same request again counts nothing twice.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -3700,7 +3713,8 @@ paths:
       description: |
         At most 500 events and 5 MB. Each is taken or rejected by itself; when all are rejected for the same reason the request is refused with it.
         Events may come late and in any order. An event with the idempotency key of an earlier one of its visitor counts as a duplicate.
-        Without optimization_id a reward is credited in every optimization that has its name.
+        Events without a key get one from `Idempotency-Key` and the body, so the same request again counts nothing twice.
+        Without optimization_id a reward is credited in every optimization that has its name; 404 if none has.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -4190,7 +4204,7 @@ paths:
       summary: What the optimizations are for one visitor
       description: |
         The bulk evaluation of the OpenFeature Remote Evaluation Protocol, for the OpenFeature SDK of web pages. It serves each optimization that `flags` of the context names,
-        by id or name, and records its exposure; without `flags` all live ones, at most 100. A page without a key names optimizations with `public_serve` by their ids.
+        by id or name, and records its exposure; without `flags` all live ones, at most 100. A page without a key names optimizations with `public_serve` by their ids. The body may have 64 KiB.
 
         The ETag holds for 30 minutes, unless an optimization or the context changes: a page that asks again gets 304 and no further exposure is recorded.
       security: [{bearer: []}, {apiKey: []}, {}]
@@ -4292,7 +4306,7 @@ paths:
       x-role: public
       summary: Whether the process answers
       description: |
-        It does from the first moment on; while a node restores its state, the answer says how far it is and everything but the probes answers 503.
+        It does from the first moment on; while a node restores its state, the answer says how far it is and everything below /api and /ofrep answers 503.
       security: []
       responses:
         "200":
@@ -4330,6 +4344,7 @@ paths:
       tags: [system]
       x-role: public
       summary: Prometheus' exposition
+      description: 404 on a node with `--metrics-listen`, which has them at that address.
       security: []
       responses:
         "200":
@@ -4338,6 +4353,7 @@ paths:
             text/plain:
               schema: {type: string}
         "404": {$ref: "#/components/responses/NotFound"}
+        "503": {$ref: "#/components/responses/Unavailable"}
   /openapi.json:
     get:
       operationId: openapi
@@ -4381,7 +4397,7 @@ paths:
               schema: {type: string}
 components:
   securitySchemes:
-    bearer: {type: http, scheme: bearer, description: a key that starts with prk_}
+    bearer: {type: http, scheme: bearer, description: "a tenant's key, which starts with prk_, or the operator's"}
     apiKey: {type: apiKey, in: header, name: X-API-Key}
   parameters:
     ModelID: {name: id, in: path, required: true, description: id or key of the model, schema: {type: string, minLength: 1}}
@@ -4410,7 +4426,7 @@ components:
     ExplainOffers: {name: explain, in: query, description: "whether to explain the score of each offer, and to name the inputs that the request does not have", schema: {type: boolean, default: false}}
     DryRun: {name: dryRun, in: query, description: "true leaves no trace: the decision has no id, is not counted, logged or remembered, and assigns the customer to no experiment", schema: {type: boolean, default: false}}
     Async: {name: async, in: query, description: true answers at once with a job, schema: {type: boolean, default: false}}
-    Force: {name: force, in: query, description: true deletes also what a running experiment uses, schema: {type: boolean, default: false}}
+    Force: {name: force, in: query, description: "true also deletes a model that a running experiment uses, and completes the experiment; 409 otherwise", schema: {type: boolean, default: false}}
     Strict: {name: strict, in: query, description: true refuses unknown fields, schema: {type: boolean, default: false}}
     Prefer: {name: Prefer, in: header, description: handling=strict refuses unknown fields, schema: {type: string}}
     Tenant: {name: X-Tenant-Id, in: header, description: the tenant to act in; for the operator's key only, schema: {type: string}}
@@ -4419,7 +4435,7 @@ components:
     MinIndex: {name: X-Min-Index, in: header, description: wait until this node has applied the index, schema: {type: integer, format: int64, minimum: 0}}
   headers:
     RequestIdHeader: {description: id of the request, required: true, schema: {type: string}}
-    AppliedIndex: {description: log index of the write, schema: {type: integer, format: int64}}
+    AppliedIndex: {description: "log index of the write; with X-Stale, the last one that the node has applied", schema: {type: integer, format: int64}}
     Stale: {description: true where the node answers from its last state since it knows no leader or its disk is full, schema: {type: boolean}}
     RetryAfter: {description: seconds to wait, schema: {type: integer, format: int64}}
     RateLimit: {description: "what is left: \"class\";r=requests;t=seconds", schema: {type: string}}
@@ -4508,7 +4524,7 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
           example: {error: {code: UNAUTHORIZED, message: "the key is unknown, expired or revoked", status: 401, requestId: req-5f2b8d1c9a04-1}}
     Forbidden:
-      description: the key's role is too low
+      description: the key's role is too low, or the key is limited to other families or optimizations
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
@@ -4520,7 +4536,7 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
           example: {error: {code: NOT_FOUND, message: "algorithm model \"model_9\" does not exist", status: 404, requestId: req-5f2b8d1c9a04-1}}
     Conflict:
-      description: the state of things does not permit it
+      description: the state of things does not permit it, or the idempotency key was used for another request (reason `idempotency_key_reused`)
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
@@ -4538,13 +4554,13 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
           example: {error: {code: UNSUPPORTED_MEDIA_TYPE, message: "Content-Type must be application/json, got \"text/plain\"", status: 415, requestId: req-5f2b8d1c9a04-1}}
     Unprocessable:
-      description: there is not enough to train from
+      description: the request is valid, but cannot be carried out; for example too little to train from (`insufficient_data`), too many models (`too_many_models`), or a model that PMML cannot express
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
           example: {error: {code: UNPROCESSABLE, message: "training needs at least 50 interactions, this tenant has 12", status: 422, requestId: req-5f2b8d1c9a04-1, reason: insufficient_data}}
     RateLimited:
-      description: too many requests of one class
+      description: too many requests of one class, too many connections from one address, or too many streams of events
       headers:
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
         RateLimit: {$ref: "#/components/headers/RateLimit"}
@@ -4562,6 +4578,11 @@ components:
     Unavailable:
       description: >-
         not now; nothing was changed, and trying again is safe. Among the reasons:
+        `not_leader`, no leader is known or it has just changed;
+        `overloaded`, too many writes wait for the log;
+        `disk_full`, the node's disk is full;
+        `level`, a node's build is too old for this write;
+        `tenant_moves`, the tenant is moving to another cluster;
         `memory_full`, the node's memory runs short;
         `tenant_memory`, the tenant with its sandboxes has reached its quota of memory, and must delete or reset models;
         `tenant_share`, it sends outcomes faster than its share of the log takes them;
@@ -4575,7 +4596,7 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
           example: {error: {code: UNAVAILABLE, message: "no leader is known", status: 503, requestId: req-5f2b8d1c9a04-1}}
     Indeterminate:
-      description: the write may or may not have landed; try again with the same idempotency key to find out
+      description: the write may or may not have landed; try again with the same idempotency key to find out. With the reason `answer_memory` it has landed, but there was no memory for its answer
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
@@ -4593,7 +4614,7 @@ components:
           schema: {$ref: "#/components/schemas/V2Error"}
           example: {error: {code: unauthorized, message: "the key is unknown, expired or revoked"}, meta: {request_id: req-5f2b8d1c9a04-1}}
     V2Forbidden:
-      description: the key's role is too low, or the optimization is not the organization's
+      description: the key's role is too low, the key is limited to other optimizations, or an event names an optimization that is not the organization's
       content:
         application/json:
           schema: {$ref: "#/components/schemas/V2Error"}
@@ -4639,7 +4660,7 @@ components:
           schema: {$ref: "#/components/schemas/V2Error"}
           example: {error: {code: internal, message: "an internal error; the log of the node has it under the request id"}, meta: {request_id: req-5f2b8d1c9a04-1}}
     V2Unavailable:
-      description: not now; nothing was changed, and trying again is safe. The reasons are those of /api/v1, such as `tenant_memory`, `answer_memory` and `reads_busy`
+      description: not now; nothing was changed, and trying again is safe. The causes are those of /api/v1. Here the message names them; there is no field `reason`
       headers:
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
       content:
@@ -4660,7 +4681,7 @@ components:
         context: {$ref: "#/components/schemas/FlagContext"}
     FlagContext:
       type: object
-      description: what is known of the visitor or customer
+      description: what is known of the visitor or customer, 64 fields at most
       required: [targetingKey]
       properties:
         targetingKey: {type: string, minLength: 1, maxLength: 255, description: the visitor or customer}
@@ -4883,7 +4904,7 @@ components:
     V2Context:
       type: [object, "null"]
       additionalProperties: true
-      description: levels of context factors; what is missing or not known counts as unknown
+      description: levels of context factors, 64 fields at most; what is missing or not known counts as unknown
     V2Factor:
       type: object
       required: [name, dtype, levels]
@@ -5160,7 +5181,7 @@ components:
         optimization_id: {type: string, minLength: 1, maxLength: 255}
         variant: {$ref: "#/components/schemas/V2Variant"}
         context: {$ref: "#/components/schemas/V2Context"}
-        timestamp: {type: [string, "null"], format: date-time, description: now unless given}
+        timestamp: {type: [string, "null"], format: date-time, description: "now unless given; at most 24 hours ahead"}
         idempotency_key: {type: [string, "null"], minLength: 1, maxLength: 255}
     V2Rewards:
       type: object
@@ -5178,8 +5199,8 @@ components:
       properties:
         anonymous_id: {type: string, minLength: 1, maxLength: 255}
         name: {type: string, minLength: 1, maxLength: 255}
-        value: {type: [number, "null"], format: double, description: 1 unless given}
-        timestamp: {type: [string, "null"], format: date-time, description: now unless given}
+        value: {type: [number, "null"], format: double, description: "1 unless given; at most 1e9 in magnitude"}
+        timestamp: {type: [string, "null"], format: date-time, description: "now unless given; at most 24 hours ahead"}
         optimization_id: {type: [string, "null"], minLength: 1, maxLength: 255, description: every optimization with the reward unless given}
         idempotency_key: {type: [string, "null"], minLength: 1, maxLength: 255}
     V2Rejected:
@@ -5551,7 +5572,7 @@ components:
       type: [object, "null"]
       description: |
         Features by name: numbers, texts (at most 4096 characters) and booleans; nested objects are addressed with dots, at most 8
-        deep; arrays of strings are sets; null is missing. At most 500 fields, names of at most 255 characters. A name that is there
+        deep with this one; arrays of strings are sets; null is missing. At most 500 fields, names of at most 255 characters. A name that is there
         twice, also by dots, is refused.
       additionalProperties: true
       examples: [{credit_score: 760, income: 95000, segment: Gold, address: {city: Bern}, interests: [travel, music]}]
@@ -5582,10 +5603,10 @@ components:
         reward: {$ref: "#/components/schemas/LearningReward"}
         learnMode: {type: string, enum: ["", manual, none, continuous, scheduled], description: "scheduled: the leader trains the model again by learnSchedule; continuous: it trains a contextual_bandit after each batch of 100 or more successes in a row, at most once an hour; the others say that training is asked for"}
         adaptive: {type: string, enum: ["off", ladder, blend], default: "off", description: "ladder: an offer's observed rate replaces the score as evidence comes; blend: the score is corrected by it. A new model's evidence starts from the recorded outcomes; where adaptive is switched on later, from the outcomes since, unless the model learns from every outcome"}
-        maxEvidenceRows: {type: integer, format: int64, minimum: 1, default: 10000, description: "offers, categories and channels that are counted one by one, each"}
-        smoothingWeight: {type: number, format: double, exclusiveMinimum: 0, default: 10, description: outcomes that a prior counts for}
-        evidenceHalfLifeDays: {type: [number, "null"], format: double, minimum: 0, description: "in which evidence loses half its weight; null or 0: never"}
-        learnSchedule: {type: [string, "null"], default: "@daily", description: "minute, hour, day of month, month, day of week, in UTC, such as 0 3 * * *; or @hourly, @daily, @weekly, @monthly, @yearly, @every 90m. Counted from the last training or change of the model"}
+        maxEvidenceRows: {type: integer, format: int64, minimum: 1, maximum: 1000000, default: 10000, description: "offers, categories and channels that are counted one by one, each"}
+        smoothingWeight: {type: number, format: double, minimum: 0.001, maximum: 1000000, default: 10, description: outcomes that a prior counts for}
+        evidenceHalfLifeDays: {type: [number, "null"], format: double, minimum: 0, maximum: 36500, description: "in which evidence loses half its weight; null or 0: never"}
+        learnSchedule: {type: [string, "null"], default: "@daily", description: "minute, hour, day of month, month, day of week, in UTC, such as 0 3 * * *; or @hourly, @daily, @weekly, @monthly, @yearly, @every 90m (a minute at least). Counted from the last training or change of the model"}
     FreeObject: {type: object, maxProperties: 100, additionalProperties: true}
     AnyObject: {type: object, description: members by name, additionalProperties: true}
     ModelConfig:
@@ -5729,8 +5750,8 @@ components:
         modelState: {oneOf: [{$ref: "#/components/schemas/AnyObject"}, {type: "null"}]}
         learningConfig: {$ref: "#/components/schemas/LearningConfig"}
         outcomeWeights: {$ref: "#/components/schemas/OutcomeWeights"}
-        interactionFeatures: {oneOf: [{$ref: "#/components/schemas/FreeObject"}, {type: "null"}]}
-        evolutionConfig: {oneOf: [{$ref: "#/components/schemas/FreeObject"}, {type: "null"}]}
+        interactionFeatures: {oneOf: [{$ref: "#/components/schemas/FreeObject"}, {type: "null"}], description: "`features` names what the customer did with the offer before, as inputs: impressions, positives, negatives, positiveRate, daysSinceContact. Not for a contextual_bandit"}
+        evolutionConfig: {oneOf: [{$ref: "#/components/schemas/FreeObject"}, {type: "null"}], description: "`autoEvolve` (false), `targetTier` (gradient_boosted), `skipTiers` (false) and `thresholds` (100, 1000 and 5000 samples), as in EvolutionConfig"}
     TimeWindow: {type: object, description: the last day, properties: {from: {$ref: "#/components/schemas/Time"}, to: {$ref: "#/components/schemas/Time"}}}
     PredictorBin:
       type: object
@@ -5844,7 +5865,7 @@ components:
         evolutionConfig: {oneOf: [{$ref: "#/components/schemas/FreeObject"}, {type: "null"}]}
     ModelUpdate:
       type: object
-      description: what is not given stays as it is. So does an array or an object that is null, which some generated clients send for it
+      description: what is not given stays as it is. So does an array or an object that is null, which some generated clients send for it; only learningConfig must not be null
       properties:
         name: {type: string, minLength: 1, maxLength: 255}
         description: {type: string, maxLength: 4096}
@@ -5964,8 +5985,8 @@ components:
       type: object
       required: [signal, value, threshold]
       properties:
-        signal: {type: string, description: "auc, errorRate or psi.<feature>"}
-        value: {type: number, format: double, description: of auc the relative drop}
+        signal: {type: string, description: "auc, logLoss, calibration, errorRate or psi.<feature>"}
+        value: {type: number, format: double, description: "of auc the relative drop, of logLoss and calibration the relative rise"}
         threshold: {type: number, format: double}
     Breaches:
       type: array
@@ -6143,7 +6164,7 @@ components:
         modelKey: {type: string}
         modelType: {$ref: "#/components/schemas/ModelType"}
         customerId: {type: [string, "null"]}
-        decisionId: {type: string, description: "the request's, else a new one; an outcome that names it needs nothing else"}
+        decisionId: {type: string, description: "the request's, else a new one; empty in a dry run. An outcome that names it needs nothing else"}
         count: {type: integer, format: int64}
         scores:
           type: array
@@ -6303,7 +6324,7 @@ components:
         channelId: {type: [string, "null"], maxLength: 255}
         placementId: {type: [string, "null"], maxLength: 255}
         direction: {type: [string, "null"], enum: [inbound, outbound, "", null]}
-        modelId: {type: [string, "null"], maxLength: 255, description: the model that made the decision; its family learns}
+        modelId: {type: [string, "null"], maxLength: 255, description: id or key of the model that made the decision; its family learns}
         decisionId: {type: [string, "null"], maxLength: 255, description: "that of score-offer-set; customer, offer, features and model are then known, at every node, until the reward window ends"}
         idempotencyKey: {type: [string, "null"], minLength: 1, maxLength: 255, pattern: '^[!-~]+$'}
         importId: {type: [string, "null"], maxLength: 255, description: "name of the import that the outcome belongs to; DELETE /api/v1/imports/{id} takes all of its outcomes back"}
@@ -6842,7 +6863,7 @@ components:
           additionalProperties: {type: string}
         parts:
           type: object
-          description: "FNV-1a 64 of each other part of the replicated state, by its name: registry, experiments, answers to idempotency keys, monitoring, events, webhooks, optimizations"
+          description: "FNV-1a 64 of each other part of the replicated state, by its name, such as registry, experiments, answers (to idempotency keys), labels, offers, events, webhooks and optimizations"
           additionalProperties: {type: string}
         registry: {type: string, description: "FNV-1a 64 of all parts but monitoring"}
     Snapshot:

@@ -22,7 +22,7 @@ func (c *Cluster) Join(ctx context.Context, id, address string, voter bool, opts
 	return c.changeCluster(ctx, "/join", map[string]any{"id": id, "address": address, "voter": voter}, opts)
 }
 
-// Remove takes a node out of the cluster for ever.
+// Remove takes a node out of the cluster. Its id can come back, with an empty data directory.
 func (c *Cluster) Remove(ctx context.Context, id string, opts ...Option) (api.ClusterStatus, error) {
 	return c.changeCluster(ctx, "/remove", map[string]any{"id": id}, opts)
 }

@@ -335,14 +335,14 @@ func (n *Node) change(ctx context.Context, what string, f func() raft.Future) er
 }
 
 // errRemoved is wrapped by the failure of a node that was removed from its cluster.
-var errRemoved = errors.New("this node is no longer a member of its cluster")
+var errRemoved = errors.New("no longer a member")
 
 // memberRemoved is called for every removal, on the apply goroutine. A node whose id came back
 // also applies the removal of the id's former data.
 func (n *Node) memberRemoved(id string) {
 	n.log.Info().Str("member", id).Msg("node removed from the cluster")
 	if id == n.cfg.NodeID && !n.dir.Owner.NoVote.Load() && n.fsm.roster.Check(id, n.dir.Owner.Incarnation) == members.RemovedData {
-		n.fail(fmt.Errorf("%w: node %s %s", errRemoved, id, members.RemovedData))
+		n.fail(fmt.Errorf("%w: %s", errRemoved, members.RemovedData))
 	}
 }
 

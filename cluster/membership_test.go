@@ -67,6 +67,8 @@ func wantRemoved(t testing.TB, n *Node, want string) {
 	}
 	if err := n.Err(); !errors.Is(err, errRemoved) || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want it to say %q", err, want)
+	} else if strings.Count(err.Error(), "this node") != 1 {
+		t.Errorf("got %v, want it to say once what became of this node", err)
 	}
 }
 

@@ -37,12 +37,7 @@ func (c *doctorCommand) Run(ctx context.Context, env *environment) error {
 	}
 	found, members := doctor.OfNode(m), 0
 	if s, err := engine.Cluster.Status(ctx); err == nil {
-		members = len(s.Nodes)
-		for _, n := range s.Nodes {
-			if !n.Healthy {
-				found = append(found, doctor.Ailment{Runbook: "praetornodedown", What: "node " + n.ID + ": " + n.Problem, Do: "look at its log; praetor cluster status shows the others"})
-			}
-		}
+		found, members = append(found, doctor.OfCluster(&s)...), len(s.Nodes)
 	}
 	if c.JSON {
 		err = printJSON(env.out, found)

@@ -14,10 +14,10 @@ func TestDoctor(t *testing.T) {
 	t.Setenv("PRAETOR_URL", f.URL)
 	t.Setenv(operatorKeyVariable, "secret-of-the-operator")
 	var out, errs bytes.Buffer
-	if code := run(context.Background(), []string{"doctor"}, &environment{out: &out, err: &errs}); code == exitOK || !strings.Contains(errs.String(), "3 found") {
-		t.Errorf("got exit code %d, %s, want a failure with 3 found", code, errs.String())
+	if code := run(context.Background(), []string{"doctor"}, &environment{out: &out, err: &errs}); code == exitOK || !strings.Contains(errs.String(), "4 found") {
+		t.Errorf("got exit code %d, %s, want a failure with 4 found", code, errs.String())
 	}
-	for _, want := range []string{"no leader is known", "the api certificate ended", "node n2: it does not answer", "docs/runbook.md#praetornoleader"} {
+	for _, want := range []string{"no leader is known", "the api certificate ended", "node n2: it does not answer", "two voters", "docs/runbook.md#praetornoleader"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("got\n%s\nwant %q in it", out.String(), want)
 		}

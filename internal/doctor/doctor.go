@@ -1,15 +1,17 @@
-// Package doctor finds what is wrong with a node in its metrics.
+// Package doctor finds what is wrong with a node in its metrics, and with its cluster.
 package doctor
 
 import (
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
+	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/client"
 )
 
-// Ailment is something wrong with a node that its metrics show.
+// Ailment is something wrong with a node or its cluster.
 type Ailment struct {
 	Runbook string `json:"runbook"` // the heading in docs/runbook.md
 	What    string `json:"what"`
@@ -84,6 +86,43 @@ func OfNode(m client.NodeMetrics) []Ailment {
 			}
 			found = append(found, Ailment{"praetorcertificateexpires", "the " + of + " certificate " + when, "write a new one over its file; if the CA ends then, renew the CA"})
 		}
+	}
+	return found
+}
+
+// problems sorts the problems of members by the words in them; the first that fits counts. A
+// member sends only a text, which a person can still read if it fits none but the last.
+var problems = []struct{ words, runbook, do string }{
+	{"certificate", "renew-certificates", "check the certificates of both nodes, and their CA"},
+	{"it does not answer", "praetornodedown", "look at its log and start it; if it runs, check the network to its node port"},
+	{"disk is full", "praetordiskfull", "make room; the node goes on by itself"},
+	{"disk was full", "praetordiskfull", "make room; the node goes on by itself"},
+	{"the disk with the log", "praetorlogslow", "look for other programs on its disk, or a failing device"},
+	{"differs from that of most nodes", "praetorreplicadiverged", "replace the node"},
+	{"with other data", "replace-a-node", "start it with its own data directory, or replace the node"},
+	{"no leader", "praetornoleader", "bring back the nodes that are down, or the network between their node ports"},
+	{"", "praetornodenotready", "wait if it catches up; else look at its log"},
+}
+
+// twoVoters: a majority of two is both, so the second adds a way to fail.
+var twoVoters = Ailment{"two-voters", "the cluster has two voters: writes stop when either is down", "add a third voter"}
+
+// OfCluster returns the ailments that the members report, and those of their number.
+func OfCluster(s *api.ClusterStatus) (found []Ailment) {
+	voters := 0
+	for _, n := range s.Nodes {
+		if n.Role != "nonvoter" {
+			voters++
+		}
+		for _, p := range problems {
+			if !n.Healthy && strings.Contains(n.Problem, p.words) {
+				found = append(found, Ailment{p.runbook, "node " + n.ID + ": " + n.Problem, p.do})
+				break
+			}
+		}
+	}
+	if voters == 2 {
+		found = append(found, twoVoters)
 	}
 	return found
 }

@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/client"
+	"github.com/praetor-engine/praetor/cluster/members"
 )
 
 func TestTheRunbookHasEachHeading(t *testing.T) {
@@ -15,9 +17,46 @@ func TestTheRunbookHasEachHeading(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	headings := []string{twoVoters.Runbook}
 	for _, s := range symptoms {
-		if !strings.Contains(strings.ToLower(string(runbook)), "### "+strings.ReplaceAll(s.Runbook, "-", " ")+"\n") {
-			t.Errorf("the runbook has no heading %s", s.Runbook)
+		headings = append(headings, s.Runbook)
+	}
+	for _, p := range problems {
+		headings = append(headings, p.runbook)
+	}
+	for _, h := range headings {
+		if !strings.Contains(strings.ToLower(string(runbook)), "### "+strings.ReplaceAll(h, "-", " ")+"\n") {
+			t.Errorf("the runbook has no heading %s", h)
+		}
+	}
+}
+
+func TestEachProblemOfAMemberHasItsHeading(t *testing.T) {
+	for problem, want := range map[string]string{
+		"it does not answer: connection refused":                                "praetornodedown",
+		"it does not answer: tls: bad certificate":                              "renew-certificates",
+		"the disk is full: no writes until there is room":                       "praetordiskfull",
+		"the disk with the log has not answered for 10s":                        "praetorlogslow",
+		"no leader is known":                                                    "praetornoleader",
+		"no leader is known: " + members.OtherData.String():                     "replace-a-node",
+		"the state of this node at log index 7 differs from that of most nodes": "praetorreplicadiverged",
+		"has applied index 7, catching up to 9":                                 "praetornodenotready",
+	} {
+		got := OfCluster(&api.ClusterStatus{Nodes: []api.NodeStatus{{ID: "n1", Role: "voter", Problem: problem}}})
+		if len(got) != 1 || got[0].Runbook != want {
+			t.Errorf("%s: got %v, want %s", problem, got, want)
+		}
+	}
+}
+
+func TestDoctorCountsVoters(t *testing.T) {
+	for roles, want := range map[string]int{"leader": 0, "leader nonvoter": 0, "leader voter": 1, "leader voter nonvoter": 1, "leader voter voter": 0} {
+		var s api.ClusterStatus
+		for _, role := range strings.Fields(roles) {
+			s.Nodes = append(s.Nodes, api.NodeStatus{Role: role, Healthy: true})
+		}
+		if got := OfCluster(&s); len(got) != want {
+			t.Errorf("%s: got %v, want %d ailments", roles, got, want)
 		}
 	}
 }

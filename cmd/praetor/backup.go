@@ -2,11 +2,13 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -44,7 +46,7 @@ func (c *saveCommand) Run(ctx context.Context, env *environment) error {
 	}
 	var index uint64
 	var stale bool
-	m, err := receiveBackup(ctx, engine, part, client.AppliedIndex(&index), client.Stale(&stale))
+	m, err := receiveBackup(ctx, engine, part, c.Timeout, client.AppliedIndex(&index), client.Stale(&stale))
 	if err != nil {
 		return errors.Join(err, os.Remove(part.Name()))
 	}
@@ -72,11 +74,18 @@ func (c *saveCommand) Run(ctx context.Context, env *environment) error {
 }
 
 // receiveBackup writes a backup to f, which it closes, and reads it again to check
-// it.
-func receiveBackup(ctx context.Context, engine *client.Client, f *os.File, opts ...client.Option) (m *snapshot.Manifest, err error) {
+// it. A large backup takes long, so patience is for each wait; 0 is no limit.
+func receiveBackup(ctx context.Context, engine *client.Client, f *os.File, patience time.Duration, opts ...client.Option) (m *snapshot.Manifest, err error) {
 	defer func() { err = errors.Join(err, f.Close()) }()
-	if err := engine.Cluster.Backup(ctx, f, opts...); err != nil {
-		return nil, err
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	patience = cmp.Or(max(patience, 0), math.MaxInt64)
+	idle := time.AfterFunc(patience, func() {
+		cancel(fmt.Errorf("the node sent nothing for %v; raise --timeout if it is only slow", patience))
+	})
+	defer idle.Stop()
+	if err := engine.Cluster.Backup(ctx, watchedWriter{f, idle, patience}, opts...); err != nil {
+		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	if err := f.Sync(); err != nil {
 		return nil, err
@@ -85,6 +94,18 @@ func receiveBackup(ctx context.Context, engine *client.Client, f *os.File, opts 
 		return nil, err
 	}
 	return snapshot.VerifyStream(bufio.NewReaderSize(f, 1<<20), nil)
+}
+
+// watchedWriter starts a timer again after each write.
+type watchedWriter struct {
+	to       io.Writer
+	idle     *time.Timer
+	patience time.Duration
+}
+
+func (w watchedWriter) Write(p []byte) (int, error) {
+	defer w.idle.Reset(w.patience)
+	return w.to.Write(p)
 }
 
 // openBackup opens a file, or an object of a bucket.

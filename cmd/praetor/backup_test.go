@@ -159,3 +159,20 @@ func TestSaveOfANodeWithoutALeader(t *testing.T) {
 		t.Errorf("got %d bytes, %v, want the backup", len(got), err)
 	}
 }
+
+func TestSaveEndsWhenNothingArrives(t *testing.T) {
+	backup, ended := backupBytes(t), make(chan struct{})
+	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write(backup[:10])
+		w.(http.Flusher).Flush()
+		<-ended
+	}))
+	defer engine.Close()
+	defer close(ended)
+	t.Setenv(operatorKeyVariable, "operator")
+	dir := t.TempDir()
+	code, _, errs := command(t, "snapshot save --timeout 20ms --url "+engine.URL+" "+filepath.Join(dir, "b.backup"))
+	if left, _ := os.ReadDir(dir); code != exitFailed || !strings.Contains(errs, "--timeout") || len(left) != 0 {
+		t.Errorf("got exit code %d, %s, the files %v, want a failure that names --timeout, and no file", code, errs, left)
+	}
+}

@@ -18,7 +18,7 @@ type commandLine struct {
 	Models        modelsCommands        `cmd:"" help:"List, show, train, promote, import and export models."`
 	Families      familiesCommands      `cmd:"" help:"List and show the families that models compete in."`
 	Experiments   experimentsCommands   `cmd:"" help:"Create, change and list experiments; show their results."`
-	Optimizations optimizationsCommands `cmd:"" help:"Create, list, serve, train and judge factorial optimizations (/api/v2)."`
+	Optimizations optimizationsCommands `cmd:"" help:"Create, list, serve and train factorial optimizations (/api/v2); show their results."`
 	Events        eventsCommands        `cmd:"" help:"Show what happens to the tenant's models."`
 	Webhooks      webhooksCommands      `cmd:"" help:"Make, list and change the endpoints that events are sent to."`
 	Evaluate      evaluateCommand       `cmd:"" help:"Estimate from logged decisions what a model would have earned."`

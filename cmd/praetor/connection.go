@@ -21,7 +21,7 @@ type target struct {
 	URL             string        `name:"url" env:"PRAETOR_URL" default:"http://127.0.0.1:8080" group:"Connection" help:"The engine's address (${env})."`
 	OperatorKeyFile string        `env:"PRAETOR_OPERATOR_KEY_FILE" type:"path" placeholder:"FILE" group:"Connection" help:"File with the operator's key (${env}), or set PRAETOR_OPERATOR_KEY to the key."`
 	CA              string        `name:"ca" env:"PRAETOR_CA" type:"path" placeholder:"FILE" group:"Connection" help:"PEM certificates of the CA that the engine's is from, where it is a private one (${env})."`
-	Timeout         time.Duration `env:"PRAETOR_TIMEOUT" default:"60s" group:"Connection" help:"Longest time for one call (${env}); 0 is no limit."`
+	Timeout         time.Duration `env:"PRAETOR_TIMEOUT" default:"60s" group:"Connection" help:"Longest time for the calls of a command; where it moves outcomes or a backup, for each wait. It does not limit a training, a move, events tail or mcp. 0 is no limit (${env}; ${default})."`
 	JSON            bool          `name:"json" env:"PRAETOR_JSON" help:"Print JSON instead of a table (${env})."`
 }
 
@@ -94,12 +94,23 @@ type limited struct{ context.Context }
 
 // ProvideLimited gives it to the Run of a command, as ProvideClient its client.
 func (t *target) ProvideLimited(ctx context.Context) limited {
-	if t.Timeout <= 0 {
-		return limited{ctx}
-	}
-	within, cancel := context.WithTimeout(ctx, t.Timeout)
+	within, cancel := t.within(ctx)
 	context.AfterFunc(ctx, cancel)
 	return limited{within}
+}
+
+// within limits a context by --timeout.
+func (t *target) within(ctx context.Context) (context.Context, context.CancelFunc) {
+	if t.Timeout <= 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, t.Timeout)
+}
+
+// hasStatus reports whether the engine refused a call with this status.
+func hasStatus(err error, status int) bool {
+	refused, ok := errors.AsType[*client.Error](err)
+	return ok && refused.Status == status
 }
 
 // ProvideClient returns a client that has the operator's key.

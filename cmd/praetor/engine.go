@@ -14,8 +14,8 @@ import (
 // demoShutdown bounds the stop of the demo's own engine.
 const demoShutdown = 20 * time.Second
 
-// startEngine starts the engine that the demo plays against when it is not given
-// of a running one: on a free port, with its data in a temporary directory.
+// startEngine starts the engine that the demo plays against unless --url names
+// one: on a free port, with its data in a temporary directory.
 func startEngine(ctx context.Context) (url, key string, stop func() error, err error) {
 	dir, err := os.MkdirTemp("", "praetor-demo-")
 	if err != nil {

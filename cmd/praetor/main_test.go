@@ -626,3 +626,16 @@ func TestExportOutcomes(t *testing.T) {
 		t.Errorf("got %s, %v", text, err)
 	}
 }
+
+func TestDeletionsPrintJSON(t *testing.T) {
+	clearEnvironment(t)
+	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"connections":[{"id":"x"}],"metrics":[{"id":"x"}]}`)
+	}))
+	defer engine.Close()
+	for _, line := range []string{"webhooks delete x", "warehouse disconnect", "warehouse metrics delete x"} {
+		if code, out, errs := command(t, line+" --json --key prk_test --url "+engine.URL); code != exitOK || !json.Valid([]byte(out)) {
+			t.Errorf("%s: got exit code %d, %s%s, want JSON", line, code, out, errs)
+		}
+	}
+}

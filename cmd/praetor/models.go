@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -54,8 +53,7 @@ func findModel(ctx context.Context, engine *client.Client, idOrKey string, withS
 		get = engine.Models.GetWithState
 	}
 	m, err := get(ctx, idOrKey)
-	var refused *client.Error
-	if err == nil || !errors.As(err, &refused) || refused.Status != http.StatusNotFound {
+	if !hasStatus(err, http.StatusNotFound) {
 		return m, err
 	}
 	for m, err := range engine.Models.All(ctx) {
@@ -179,8 +177,8 @@ type modelsTrain struct {
 // pollInterval is how often a waiting command asks for its job.
 const pollInterval = 200 * time.Millisecond
 
-// Run starts the training and, unless detached, waits for it. The time limit is
-// for each call, not for the training.
+// Run starts the training and, unless detached, waits for it. --timeout is
+// for the start, not for the training.
 func (c *modelsTrain) Run(ctx context.Context, call limited, env *environment, engine *client.Client, m *api.Model) error {
 	on := api.TrainingData{From: c.From, To: c.To}
 	if c.Lake || c.From != "" || c.To != "" {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -67,7 +66,7 @@ func (c *optimizationsList) Run(ctx limited, env *environment, engine *client.Cl
 	for i, o := range all {
 		rows[i] = []string{o.ID, o.Name, o.ModelType, o.Status, o.ModelStatus, "–", "–", "–"}
 		if s := o.Summary; s != nil {
-			rows[i][5], rows[i][6], rows[i][7] = strconv.FormatUint(s.Exposures, 10), signed(s.Lift), decimal(s.Confidence)
+			rows[i][5], rows[i][6], rows[i][7] = strconv.FormatUint(s.Exposures, 10), signed(s.Lift), figure(s.Confidence)
 		}
 	}
 	return printTable(env.out, []string{"ID", "NAME", "TYPE", "STATUS", "MODEL", "EXPOSURES", "LIFT", "CONFIDENCE"}, rows)
@@ -89,8 +88,7 @@ func allOptimizations(ctx context.Context, engine *client.Client, q client.Optim
 // findOptimization finds an optimization by its id, else by its name.
 func findOptimization(ctx context.Context, engine *client.Client, name string) (api.Optimization, error) {
 	o, err := engine.Optimizations.Get(ctx, name)
-	var refused *client.Error
-	if !errors.As(err, &refused) || refused.Status != http.StatusNotFound {
+	if !hasStatus(err, http.StatusNotFound) {
 		return o, err
 	}
 	all, err := allOptimizations(ctx, engine, client.OptimizationsQuery{IncludeArchived: true})
@@ -212,7 +210,7 @@ func (c *optimizationsResults) Run(ctx limited, env *environment, engine *client
 	var rows [][]string
 	for _, d := range r.Days {
 		rows = append(rows, []string{
-			d.Date.String(), strconv.FormatUint(d.Treated.Exposures, 10), decimal(d.Treated.Rate), strconv.FormatUint(d.Holdout.Exposures, 10), decimal(d.Holdout.Rate),
+			d.Date.String(), strconv.FormatUint(d.Treated.Exposures, 10), figure(d.Treated.Rate), strconv.FormatUint(d.Holdout.Exposures, 10), figure(d.Holdout.Rate),
 		})
 	}
 	fmt.Fprintln(env.out)
@@ -246,7 +244,7 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 		}
 		rows = append(rows, []string{
 			strconv.Itoa(v.Number), combination(levels), strconv.FormatUint(v.Exposures, 10), strconv.FormatFloat(v.Conversions, 'f', -1, 64),
-			decimal(v.Rate), fmt.Sprintf("%.4f", v.Weight), expected,
+			figure(v.Rate), fmt.Sprintf("%.4f", v.Weight), expected,
 		})
 	}
 	sum, rate := rewardTitles(o)
@@ -261,7 +259,7 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 	}
 	l := &r.Lift
 	fmt.Fprintf(w, "\nlift         %s (%s to %s), p %s; %d treated visitors, %d held out\n",
-		signed(l.Percent), signed(l.Lower), signed(l.Upper), decimal(l.P), l.TreatedUsers, l.HoldoutUsers)
+		signed(l.Percent), signed(l.Lower), signed(l.Upper), figure(l.P), l.TreatedUsers, l.HoldoutUsers)
 	if l.Reason != "" {
 		fmt.Fprintf(w, "no lift      %s\n", l.Reason)
 	}
@@ -275,13 +273,6 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 		fmt.Fprintf(w, "immature     %d exposures: younger than the conversion window; rates allow for the rewards that are still to come\n", r.Immature)
 	}
 	return nil
-}
-
-func decimal(v *float64) string {
-	if v == nil {
-		return "–"
-	}
-	return fmt.Sprintf("%.4f", *v)
 }
 
 func signed(v *float64) string {

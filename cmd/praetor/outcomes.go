@@ -32,10 +32,11 @@ type outcomesImport struct {
 	ImportID   string `placeholder:"NAME" help:"Name of the import, to undo it by; that of the file unless given."`
 }
 
-// What one request has at most. The engine takes bodies of 1 MiB by default.
+// What one request has at most. The engine takes bodies of 1 MiB by default. The bytes are those
+// of the lines: an outcome is sent with its key and its import, and some characters are escaped.
 const (
 	importBatch = 500
-	importBytes = 1_000_000
+	importBytes = 800_000
 )
 
 // importSummary is what the command prints.
@@ -97,8 +98,7 @@ var errNotRepeatable = errors.New("a second run could count its outcomes twice, 
 // checkRepeatable refuses an import that exists and whose idempotency keys are forgotten.
 func (c *outcomesImport) checkRepeatable(ctx context.Context, engine *client.Client) error {
 	found, err := engine.Import(c.ProvideLimited(ctx), c.ImportID)
-	var refused *client.Error
-	if errors.As(err, &refused) && (refused.Status == http.StatusNotFound || refused.Status == http.StatusMethodNotAllowed) {
+	if hasStatus(err, http.StatusNotFound) || hasStatus(err, http.StatusMethodNotAllowed) {
 		return nil // a new import, or an engine that is too old to say
 	}
 	if err == nil && !found.Repeatable {
@@ -139,20 +139,9 @@ func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.
 				return err
 			}
 		}
-		done, err := c.sendBatch(ctx, engine, batch)
-		if err != nil {
-			return err
-		}
-		sum.Recorded += done.Succeeded
-		sum.Duplicates += done.Duplicates
-		for _, e := range done.Errors {
-			if first && strings.HasPrefix(batch[0].IdempotencyKey, prefix) && e.Error.Reason == "idempotency_key_reused" {
-				return errNameTaken
-			}
-			sum.refuse(numbers[e.Index], e.Error.Message)
-		}
+		err := c.record(ctx, engine, batch, numbers, first && strings.HasPrefix(batch[0].IdempotencyKey, prefix), sum)
 		batch, numbers, first, size = batch[:0], numbers[:0], false, 0
-		return nil
+		return err
 	}
 	for number := 1; lines.Scan(); number++ {
 		line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff"))) // Windows begins files with a byte order mark
@@ -170,14 +159,12 @@ func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.
 		if o.IdempotencyKey == "" {
 			o.IdempotencyKey = prefix + strconv.Itoa(number)
 		}
-		sent, err := json.Marshal(o) // may be longer than the line
-		if err == nil && size+len(sent) > importBytes {
-			err = flush()
+		if size+len(line) > importBytes {
+			if err := flush(); err != nil {
+				return err
+			}
 		}
-		if err != nil {
-			return err
-		}
-		batch, numbers, size = append(batch, o), append(numbers, number), size+len(sent)
+		batch, numbers, size = append(batch, o), append(numbers, number), size+len(line)
 		if first || len(batch) == importBatch {
 			if err := flush(); err != nil {
 				return err
@@ -190,19 +177,36 @@ func (c *outcomesImport) send(ctx context.Context, engine *client.Client, in io.
 	return flush()
 }
 
+// record sends the outcomes of these lines; in halves, if the engine finds the body too large.
+// probe: a key that was used for another outcome shows that the import's name is taken.
+func (c *outcomesImport) record(ctx context.Context, engine *client.Client, batch []api.Outcome, lines []int, probe bool, sum *importSummary) error {
+	call, cancel := c.within(ctx)
+	defer cancel()
+	done, err := engine.RespondBulk(call, batch)
+	if half := len(batch) / 2; half > 0 && hasStatus(err, http.StatusRequestEntityTooLarge) {
+		if err := c.record(ctx, engine, batch[:half], lines[:half], probe, sum); err != nil {
+			return err
+		}
+		return c.record(ctx, engine, batch[half:], lines[half:], probe, sum)
+	}
+	if err != nil {
+		return err
+	}
+	sum.Recorded += done.Succeeded
+	sum.Duplicates += done.Duplicates
+	for _, e := range done.Errors {
+		if probe && e.Error.Reason == "idempotency_key_reused" {
+			return errNameTaken
+		}
+		sum.refuse(lines[e.Index], e.Error.Message)
+	}
+	return nil
+}
+
 func (s *importSummary) refuse(line int, message string) {
 	if s.Failed++; len(s.Errors) < maxShownErrors {
 		s.Errors = append(s.Errors, fmt.Sprintf("line %d: %s", line, message))
 	}
-}
-
-func (c *outcomesImport) sendBatch(ctx context.Context, engine *client.Client, batch []api.Outcome) (api.BulkRecorded, error) {
-	if c.Timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
-		defer cancel()
-	}
-	return engine.RespondBulk(ctx, batch)
 }
 
 type outcomesUndo struct {
@@ -216,8 +220,7 @@ func (c *outcomesUndo) Run(ctx context.Context, env *environment) error {
 	models := map[api.ModelName]bool{}
 	for !all.Complete {
 		one, err := c.undo(ctx)
-		var refused *client.Error
-		if errors.As(err, &refused) && refused.Status == http.StatusNotFound && all.Outcomes > 0 {
+		if hasStatus(err, http.StatusNotFound) && all.Outcomes > 0 {
 			break // the request before took the last
 		}
 		if err != nil {

@@ -59,10 +59,7 @@ func (c *outcomesExport) copy(ctx context.Context, engine *client.Client, out hi
 }
 
 func (c *outcomesExport) page(ctx context.Context, engine *client.Client, lo client.ListOptions) (api.Page[api.Interaction], error) {
-	if c.Timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
-		defer cancel()
-	}
+	ctx, cancel := c.within(ctx)
+	defer cancel()
 	return engine.Interactions(ctx, lo)
 }

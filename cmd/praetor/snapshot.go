@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -117,7 +116,5 @@ func (c *replayCommand) Run(ctx context.Context, env *environment) error {
 	if err != nil {
 		return err
 	}
-	enc := json.NewEncoder(env.out)
-	enc.SetIndent("", "  ")
-	return enc.Encode(d)
+	return printJSON(env.out, d)
 }

@@ -116,8 +116,11 @@ func (c *tenantsDelete) Run(ctx context.Context, env *environment) error {
 // printDone says that something is gone.
 func printDone(env *environment, asJSON bool, done, what, id string) error {
 	if asJSON {
-		return printJSON(env.out, map[string]string{"id": id, "status": done})
+		return printJSON(env.out, doneWith(id, done))
 	}
 	_, err := fmt.Fprintln(env.out, done, what, id)
 	return err
 }
+
+// doneWith is the same for --json.
+func doneWith(id, done string) any { return map[string]string{"id": id, "status": done} }

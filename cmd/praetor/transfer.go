@@ -15,11 +15,15 @@ import (
 type modelsExport struct {
 	modelArgument `embed:""`
 	Format        string `enum:"praetor,lightgbm_text,lightgbm_json,pmml" default:"praetor" help:"praetor (everything, versions included), lightgbm_text, lightgbm_json or pmml (${default})."`
-	Versions      int    `default:"500" placeholder:"N" help:"Only the newest N versions; 0: only what the model has learned up to now (${default}, which is all)."`
+	Versions      *int   `placeholder:"N" help:"Only the newest N versions; 0: only what the model has learned up to now. All unless given."`
 }
 
 func (c *modelsExport) Run(ctx limited, env *environment, engine *client.Client, m *api.Model) error {
-	document, err := engine.Models.Export(ctx, m.ID, c.Format, client.NewestVersions(c.Versions))
+	var opts []client.Option
+	if c.Versions != nil {
+		opts = append(opts, client.NewestVersions(*c.Versions))
+	}
+	document, err := engine.Models.Export(ctx, m.ID, c.Format, opts...)
 	if err != nil {
 		return err
 	}

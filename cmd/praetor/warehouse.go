@@ -136,8 +136,7 @@ func (c *warehouseDisconnect) Run(ctx limited, env *environment, engine *client.
 	if err := engine.Warehouse.DeleteConnection(ctx, n.ID); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(env.out, "deleted connection %s (%s)\n", n.ID, n.Provider)
-	return err
+	return c.print(env, doneWith(n.ID, "deleted"), "deleted connection %s (%s)\n", n.ID, n.Provider)
 }
 
 type warehouseMetrics struct {
@@ -227,8 +226,7 @@ func (c *metricsDelete) Run(ctx limited, env *environment, engine *client.Client
 		if err := engine.Warehouse.DeleteMetric(ctx, m.ID); err != nil {
 			return err
 		}
-		_, err := fmt.Fprintf(env.out, "deleted the metric %s (%s)\n", m.ID, m.Name)
-		return err
+		return c.print(env, doneWith(m.ID, "deleted"), "deleted the metric %s (%s)\n", m.ID, m.Name)
 	}
 	return fmt.Errorf("there is no metric with the id or the name %q", c.Metric)
 }

@@ -182,6 +182,5 @@ func (c *webhooksDelete) Run(ctx limited, env *environment, engine *client.Clien
 	if err := engine.Webhooks.Delete(ctx, c.Webhook); err != nil {
 		return err
 	}
-	fmt.Fprintf(env.out, "deleted webhook %s\n", c.Webhook)
-	return nil
+	return printDone(env, c.JSON, "deleted", "webhook", c.Webhook)
 }

@@ -13,7 +13,7 @@ from . import portable
 from .errors import ApiError, ModelDiffers, PraetorError
 from .session import Pause, Session, Steps
 from .types import Decision, Score, Variant
-from .values import OFFER, chunks, content, ids, labels, plain, rows, times, without_offers
+from .values import OFFER, chunks, content, identifier, ids, labels, named, plain, rows, times, without_offers
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -24,6 +24,9 @@ JSON = dict[str, Any]
 MODELS = "/api/v1/algorithm-models"
 ROWS_OF_A_BATCH = 10_000
 OUTCOMES_OF_A_REQUEST = 1_000
+# The members that the API takes as text, and those that it takes as attributes.
+IDS = frozenset(("id", "customerId", "offerId", "categoryId", "channelId", "anonymous_id"))
+ROWS = frozenset(("attributes", "customerAttributes", "context"))
 
 
 def _model(model: str, action: str = "") -> str:
@@ -37,7 +40,18 @@ def _scorer(model: str | None, family: str | None, action: str) -> str:
 
 
 def _given(**members: Any) -> JSON:
-    return {name: plain(value) for name, value in members.items() if value is not None}
+    return {name: _member(name, value) for name, value in members.items() if value is not None}
+
+
+def _member(name: str, value: Any) -> Any:
+    if name in IDS:
+        return identifier(value, name)
+    return plain(named(value) if name in ROWS else value)
+
+
+def _offer(offer: Any) -> JSON:
+    offer = named(offer)
+    return {name: _member(name, value) for name, value in (offer if isinstance(offer, Mapping) else {"id": offer}).items()}
 
 
 def request(session: Session, /, method: str, path: str, body: Any = None, query: Attributes | None = None) -> Steps[Any]:
@@ -53,10 +67,10 @@ def rank(
     session: Session,
     /,
     model: str | None = None,
-    offers: Sequence[str | Attributes] = (),
+    offers: Sequence[str | int | Attributes] = (),
     *,
     family: str | None = None,
-    customer: str | None = None,
+    customer: str | int | None = None,
     attributes: Attributes | None = None,
     context: Attributes | None = None,
     channel: str | None = None,
@@ -65,12 +79,13 @@ def rank(
     """Ranks offers for a customer.
 
     An offer is its id, or a mapping with `id` and, if there are any,
-    `attributes`, `value`, `categoryId`, `name`.
+    `attributes`, `value`, `categoryId`, `name`. Ids that are whole numbers are sent, and
+    come back, as text. Attributes may be a pandas.Series, such as a row of a table.
     """
     if isinstance(offers, (str, Mapping)) or hasattr(offers, "columns"):  # their letters, keys or columns would be ranked
         raise TypeError(f'offers must be a list, got a {type(offers).__name__}; each offer is an id, or a mapping with id and attributes')
     body = _given(customerId=customer, customerAttributes=attributes, context=context, channelId=channel)
-    body["offers"] = [{"id": o} if isinstance(o, str) else plain(o) for o in offers]
+    body["offers"] = [_offer(o) for o in offers]
     path = _scorer(model, family, "/score-offer-set")
     raw = yield from session.call("POST", path, body, {"explain": True} if explain else None, scores=True)
     return Decision.read(raw)
@@ -82,8 +97,8 @@ def respond(
     decision: Decision | str | None,
     outcome: str,
     *,
-    offer: str | None = None,
-    customer: str | None = None,
+    offer: str | int | None = None,
+    customer: str | int | None = None,
     value: float | None = None,
     attributes: Attributes | None = None,
     key: str | None = None,
@@ -97,7 +112,8 @@ def respond(
     decision_id = decision
     if isinstance(decision, Decision):
         # With these, the outcome is recorded even if the decision was forgotten.
-        decision_id, customer, offer = decision.id, customer or decision.customer, offer or decision.best
+        decision_id = decision.id
+        customer, offer = identifier(customer, "customer") or decision.customer, identifier(offer, "offer") or decision.best
     body = _given(
         decisionId=decision_id, outcome=outcome, offerId=offer, customerId=customer,
         conversionValue=value, attributes=attributes, idempotencyKey=key or uuid4().hex,
@@ -205,8 +221,8 @@ def score(
     attributes: Attributes | None = None,
     *,
     family: str | None = None,
-    customer: str | None = None,
-    offer: str | None = None,
+    customer: str | int | None = None,
+    offer: str | int | None = None,
     context: Attributes | None = None,
 ) -> Steps[Score]:
     """Scores one customer, with explanations."""

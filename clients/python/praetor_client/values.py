@@ -55,20 +55,30 @@ def rows(frame: pd.DataFrame) -> Iterator[dict[str, Any]]:
         yield attributes
 
 
+def named(values: Any) -> Any:
+    """A pandas.Series, such as a row of a table, as a mapping; anything else as it is."""
+    return values.to_dict() if getattr(values, "ndim", None) == 1 and hasattr(values, "to_dict") else values
+
+
+def identifier(cell: Any, name: object, stored: Any = None) -> str | None:
+    """A cell as an id. 101.0 is "101": one empty cell makes pandas store whole numbers as floats.
+
+    stored is the dtype that the cell comes from.
+    """
+    value = plain(cell)
+    if isinstance(value, float) and value.is_integer():
+        size = getattr(cell if stored is None else stored, "itemsize", 8)
+        exact = 2 ** {2: 11, 4: 24}.get(size, 53)  # from here on, floats skip whole numbers
+        if abs(value) >= exact and not isinstance(cell, Decimal):
+            raise ValueError(f"{name} has the float {value!r}, which may have lost digits; read the column as text (dtype=str)")
+        value = int(cell)
+    return None if value is None else str(value)
+
+
 def ids(column: pd.Series[Any]) -> list[str | None]:
-    """The cells as ids. 101.0 is "101": one empty cell makes pandas store whole numbers as floats."""
+    """The cells as ids."""
     stored = column.cat.categories.dtype if column.dtype == "category" else column.dtype
-    exact = 2 ** {2: 11, 4: 24}.get(getattr(stored, "itemsize", 8), 53)  # from here on, floats skip whole numbers
-
-    def text(cell: Any) -> str | None:
-        value = plain(cell)
-        if isinstance(value, float) and value.is_integer():
-            if abs(value) >= exact and not isinstance(cell, Decimal):
-                raise ValueError(f"{column.name} has the float {value!r}, which may have lost digits; read the column as text (dtype=str)")
-            value = int(cell)
-        return None if value is None else str(value)
-
-    return [text(cell) for cell in column]
+    return [identifier(cell, column.name, stored) for cell in column]
 
 
 def times(column: pd.Series[Any]) -> list[str]:

@@ -68,6 +68,19 @@ def test_letters_and_columns_are_no_offers(client: Client, offers: object) -> No
         client.rank("any", offers)  # type: ignore[arg-type]
 
 
+def test_ids_and_rows_of_a_table_are_ranked(client: Client) -> None:
+    client.create_model("rows", "logistic_regression", modelState={"bias": 0, "weights": {"age": 0.1, "fee": -0.1}})
+    customer = pd.DataFrame({"id": [7], "age": [20.5]}).iloc[0]  # the id becomes 7.0
+    offers = [np.int64(0), 1, {"id": 2, "attributes": pd.Series({"fee": -10})}]
+    decision = client.rank("rows", offers, customer=customer["id"], attributes=customer[["age"]], context=pd.Series({"hour": 9}))  # type: ignore[arg-type]
+    assert (decision.customer, [o.offer for o in decision.offers]) == ("7", ["2", "0", "1"])
+    assert decision.offers[0].score == pytest.approx(1 / (1 + np.exp(-3.05)))
+    assert client.respond(decision, "accept", offer=0)["offerId"] == "0"
+    assert client.score("rows", customer[["age"]], customer=7).score == pytest.approx(1 / (1 + np.exp(-2.05)))
+    with pytest.raises(ValueError, match="lost digits"):
+        client.rank("rows", [2.0**53])  # type: ignore[list-item]
+
+
 def test_large_tables_are_sent_in_parts(client: Client) -> None:
     client.create_model("wide", "logistic_regression", modelState={"bias": 0, "weights": {"x": 0.0001}})
     frame = pd.DataFrame({"x": np.arange(12_000), "text": "t" * 300})  # 4 MB

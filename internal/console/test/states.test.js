@@ -233,3 +233,33 @@ state("models that have learned nothing are not fine and have no favourite", asy
     await says("", new RegExp(`${type} has no favourite`), type === "scorecard" ? /\tScore\t/ : /Likely yes/);
   }
 });
+
+state("an alert about the outcomes of a family is listed once", async ({ page, api, says, click }) => {
+  const models = await times(3, (i) => api("POST", "v1/algorithm-models", { key: `m${i}`, name: `M${i}`, family: i < 2 ? "cards" : "loans", modelType: "scorecard" }));
+  const alert = (i, rule, message) => ({ id: rule + i, modelId: models[i].id, family: models[i].family, rule, severity: "warning", message, snoozedUntil: null });
+  const data = [0, 1, 2].flatMap((i) => [alert(i, "no_responses", `no outcome for ${2 + i} days`), alert(i, "score_psi", "its scores moved")]), snoozed = [];
+  await page.route("**/v1/alerts?*", (r) => r.fulfill({ json: { data, pagination: {} } }));
+  await page.route("**/snooze", (r) => { snoozed.push(r.request().url().split("/").at(-2)); return r.fulfill({ json: {} }); });
+  const text = await says("today", /outcome for 4 days/);
+  assert.match(text, /cards\s+M0 and M1: no outcome for 2 days\. The figures are of M0\./);
+  assert.deepEqual([/outcome for/g, /scores moved/g].map((p) => text.match(p).length), [2, 3]);
+  await click("Snooze: no outcome for 2 days");
+  await click("Snooze");
+  await says("");
+  assert.deepEqual(snoozed.sort(), ["no_responses0", "no_responses1"]);
+});
+
+state("a training shows how far it is, and an endpoint has nothing to reset", async ({ page, api, says, click }) => {
+  const { id } = await api("POST", "v1/algorithm-models", { key: "m", name: "M", modelType: "bayesian" });
+  const job = { jobId: "job_1", status: "running", progress: 0 };
+  await page.route("**/train?async=true", (r) => r.fulfill({ status: 202, json: job }));
+  await page.route("**/v1/jobs/job_1", (r) => r.fulfill({ json: job }).then(() => { job.progress = 0.5; }));
+  await page.route("**/v1/events?*", (r) => r.fulfill({ json: { data: [] } }));
+  await says(`models/${id}`, /Reset learning/);
+  await click("Train");
+  await page.waitForFunction(() => document.querySelector("progress")?.value === 0.5, null, { timeout: 10000 }); // the page is loaded again after 15 s
+  job.status = "succeeded";
+  await page.getByText("trained", { exact: true }).waitFor();
+  const endpoint = await api("POST", "v1/algorithm-models", { key: "e", name: "E", modelType: "external_endpoint", config: { endpoint: "https://example.com" } });
+  assert.doesNotMatch(await says(`models/${endpoint.id}`, /external endpoint/), /Reset learning/);
+});

@@ -17,15 +17,30 @@ const plain: Record<string, (alert: any) => string> = {
   one_class: (a) => a.message.startsWith("it has learned") ? a.message : `all ${num(a.value)} outcomes of the last 7 days are the same, so the yeses or the noes may get lost`,
 };
 
-/** What a model's alerts say, in a sentence or two. Inputs that have moved are named together. */
+/** Rules about what a family is sent, not about how one of its models scores. */
+const ofData = ["no_responses", "one_class", "responses_drop", "impressions_missing", "predictor_psi"];
+
+/** Alerts in groups: those of a model, and those about their data that several models of a family have. */
+export function grouped(alerts: any[]): any[][] {
+  const groups = new Map<string, any[]>(), sharing = new Map<string, Set<string>>();
+  const cause = (a: any) => JSON.stringify([a.family, a.rule, a.field, a.member]);
+  for (const a of alerts) sharing.set(cause(a), (sharing.get(cause(a)) ?? new Set<string>()).add(a.modelId));
+  for (const a of alerts) {
+    const models = ofData.includes(a.rule) ? [...sharing.get(cause(a))!].sort().join() : a.modelId;
+    groups.set(models, [...(groups.get(models) ?? []), a]);
+  }
+  return [...groups.values()];
+}
+
+/** What the alerts of a group say, with the figures of its first model. Inputs that have moved are named together. */
 export function told(alerts: any[]): string {
   const drifts = alerts.filter((a) => a.rule === "predictor_psi").sort((a, b) => b.value - a.value);
-  const moved = [...new Set<string>(drifts.map((a) => field(a.field)))], others = alerts.filter((a) => a.rule !== "predictor_psi").map((a) => plain[a.rule]?.(a) ?? a.message);
+  const moved = [...new Set<string>(drifts.map((a) => field(a.field)))], others = alerts.filter((a) => a.rule !== "predictor_psi" && a.modelId === alerts[0].modelId).map((a) => plain[a.rule]?.(a) ?? a.message);
   if (moved.length) others.push(`${moved.length > 4 ? plural(moved.length, "input") : list(moved)} ${moved.length > 1 ? "look" : "looks"} different from what it was trained on`);
   return others.join("; ");
 }
 
-/** Puts alerts of one model off, or one that is put off back. */
+/** Puts the alerts of a group off, or one that is put off back. */
 export function Snooze({ alerts }: { alerts: any[] }) {
   const alert = alerts[0], what = told(alerts);
   const [asked, setAsked] = useState(false);

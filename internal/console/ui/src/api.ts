@@ -4,11 +4,11 @@ import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 const stored = "praetor.key", chosen = "praetor.tenant";
 
 /** The console is at …/console/, the API next to it, behind any path of a proxy. */
-const base = new URL("..", location.href.split("#")[0]).href;
+export const base = new URL("..", location.href.split("#")[0]).href;
 
 export class ApiError extends Error {
   constructor(
-    readonly status: number, message: string, readonly requestId = "", readonly reason = "", readonly body: any = null,
+    readonly status: number, message: string, readonly requestId = "", readonly body: any = null,
   ) { super(message); }
 }
 
@@ -56,9 +56,9 @@ export async function call<T = any>(method: string, path: string, body?: unknown
   if (!answer.ok) {
     if (answer.status === 401 && key && key === session.key) signIn("", true);
     const e = json?.error ?? {};
-    const details = (e.details ?? []).map((d: any) => `${d.path}: ${d.message}`).join("; ");
+    const details = (e.details ?? []).map((d: any) => `${d.path}: ${d.message}`).filter((d: string) => d !== e.message).join("; ");
     const id = e.requestId ?? json?.meta?.request_id ?? answer.headers.get("X-Request-Id") ?? "";
-    throw new ApiError(answer.status, (e.message ?? `The node answered ${answer.status}.`) + (details ? ` (${details})` : ""), id, e.reason ?? json?.reason ?? "", json);
+    throw new ApiError(answer.status, (e.message ?? `The node answered ${answer.status}.`) + (details ? ` (${details})` : ""), id, json);
   }
   if (method === "GET" && path.startsWith("v1/")) setStale(answer.headers.get("X-Stale") === "true");
   return json as T;

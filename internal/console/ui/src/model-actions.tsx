@@ -24,7 +24,7 @@ export function Actions({ model }: { model: any }) {
       {undo && model.registryStatus === "champion" && <Act needs="admin" onClick={() => setAsked("undo")}>Undo</Act>}
       {trained(model.modelType) && <Train path={path} model={model} />}
       {paused ? <Act needs="editor" onClick={resume}>Resume</Act> : model.status !== "archived" && <Act needs="editor" onClick={() => setAsked("pause")}>Pause</Act>}
-      {model.modelType !== "scorecard" && <Act needs="editor" onClick={() => setAsked("reset")}>Reset learning</Act>}
+      {trained(model.modelType) && model.modelType !== "scorecard" && <Act needs="editor" onClick={() => setAsked("reset")}>Reset learning</Act>}
       <Act needs="editor" onClick={() => setAsked("delete")}>Delete</Act>
       {error && <Problem error={error} />}
       {asked === "promote" && <Promote model={model} close={close} done={setUndo} />}
@@ -48,40 +48,34 @@ export function Actions({ model }: { model: any }) {
   );
 }
 
+const underWay = (job: any): boolean => ["queued", "running"].includes(job?.status);
+
 /** Starts a training and shows how far it is. */
 function Train({ path, model }: { path: string; model: any }) {
-  const [id, setId] = useState("");
+  const [job, setJob] = useState<any>();
   const [error, setError] = useState<Error>();
-  const job = useGet<any>(id ? `v1/jobs/${id}` : null);
-  const running = id && (!job.data || ["queued", "running"].includes(job.data.status));
   const start = async () => {
     setError(undefined);
     try {
-      const started = await call("POST", path + "/train?async=true");
-      setId(started.jobId);
-      const look = () => { job.again(); };
-      void watch(started.jobId, look);
-    } catch (e) { setError(e as Error); }
+      let now = await call("POST", path + "/train?async=true");
+      for (setJob(now); underWay(now); setJob(now)) {
+        await new Promise((next) => setTimeout(next, 500));
+        now = await call("GET", `v1/jobs/${now.jobId}`);
+      }
+    } catch (e) {
+      setJob(undefined);
+      setError(e as Error);
+    }
+    refresh();
   };
-  const cancel = async () => { try { await call("DELETE", `v1/jobs/${id}`); } catch (e) { setError(e as Error); } };
+  const cancel = async () => { try { await call("DELETE", `v1/jobs/${job.jobId}`); } catch (e) { setError(e as Error); } };
   return (
     <span class="act">
-      {running ? <span class="act"><progress aria-label={`Training of ${model.name}`} max="1" value={job.data?.progress ?? 0} /><Act needs="editor" onClick={cancel}>Cancel the training</Act></span> : <Act needs="editor" onClick={start}>Train</Act>}
-      {id && job.data && !running && <small role="status">{job.data.status === "succeeded" ? `trained${job.data.metrics?.auc == null ? "" : `, AUC ${auc(job.data.metrics.auc)}`}` : job.data.error?.message ?? job.data.status}</small>}
+      {underWay(job) ? <span class="act"><progress aria-label={`Training of ${model.name}`} max="1" value={job.progress} /><Act needs="editor" onClick={cancel}>Cancel the training</Act></span> : <Act needs="editor" onClick={start}>Train</Act>}
+      {job && !underWay(job) && <small role="status">{job.status === "succeeded" ? `trained${job.metrics?.auc == null ? "" : `, AUC ${auc(job.metrics.auc)}`}` : job.error?.message ?? job.status}</small>}
       {error && <Problem error={error} />}
     </span>
   );
-}
-
-/** Reloads the page until a job has ended. */
-async function watch(id: string, look: () => void): Promise<void> {
-  for (;;) {
-    await new Promise((next) => setTimeout(next, 500));
-    look();
-    const job = await call("GET", `v1/jobs/${id}`).catch(() => null);
-    if (!job || !["queued", "running"].includes(job.status)) break;
-  }
-  refresh();
 }
 
 const signal = (name: string): string => ({ auc: "AUC, relative drop", errorRate: "errors", logLoss: "log-loss, relative rise", calibration: "miscalibration" })[name] ?? `${field(name.replace(/^psi\./, ""))} has moved (PSI)`;

@@ -26,7 +26,7 @@ export function Answer({ children, sub, actions }: { children: ComponentChildren
   );
 }
 
-interface PanelProps<T> { title?: string; note?: ComponentChildren; of?: Resource<T>; wide?: boolean; rows?: number; children?: ComponentChildren | ((data: T) => ComponentChildren) }
+interface PanelProps<T> { title?: string; note?: ComponentChildren; of?: Resource<T>; rows?: number; children?: ComponentChildren | ((data: T) => ComponentChildren) }
 
 /** A part of a page. An error or the wait for its data is its own: the others go on. */
 export function Panel<T>({ title, note, of, rows = 4, children }: PanelProps<T>) {
@@ -98,7 +98,7 @@ export function useRows<T>(items: T[], text: (item: T) => string, what: string):
 
 const focusPage = () => document.getElementById("main")?.focus({ preventScroll: true });
 
-interface ActProps { needs: string; onClick: () => unknown; children: ComponentChildren; kind?: "" | "main" | "danger"; disabled?: boolean; label?: string; inRow?: boolean }
+interface ActProps { needs: string; onClick: () => unknown; children: ComponentChildren; kind?: "" | "main"; disabled?: boolean; label?: string; inRow?: boolean }
 
 /** A button that says which role it needs, to who has not got it. In the rows of a table the head of
  *  the column says it for all: ActionsHead. */

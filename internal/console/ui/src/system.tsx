@@ -52,7 +52,7 @@ function Nodes({ cluster }: { cluster: any }) {
         ))}</tbody>
       </table>
       {cluster.nodes.some((n: any) => !n.healthy) && <p class="quiet">What is wrong, and what to do: <Command>praetor doctor</Command></p>}
-      {other && <p class="quiet">To have another node lead: <Command>{`praetor cluster transfer --to ${other.id}`}</Command></p>}
+      {other && <p class="quiet">To have another node lead: <Command>{`praetor cluster transfer ${other.id}`}</Command></p>}
     </Scroll>
   );
 }

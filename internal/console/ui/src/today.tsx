@@ -1,8 +1,8 @@
 // What works, and what needs somebody?
 import { h, Fragment } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { due, snoozed, Snooze, told } from "./alerts";
-import { useGet, useGets } from "./api";
+import { due, grouped, snoozed, Snooze, told } from "./alerts";
+import { base, useGet, useGets } from "./api";
 import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
@@ -166,11 +166,7 @@ function Needs() {
   const members: any[] = (families.data ?? []).flatMap((f) => f.members.map((m: any) => ({ ...m, family: f.family })));
   const names = new Map<string, string>(members.map((m) => [m.modelId, members.some((o) => o.name === m.name && o.modelId !== m.modelId) ? `${m.name} (${m.family})` : m.name]));
   const later = (alerts.data ?? []).filter((a) => !due(a));
-  const byModel = new Map<string, any[]>();
-  for (const a of (alerts.data ?? []).filter(due)) byModel.set(a.modelId, [...(byModel.get(a.modelId) ?? []), a]);
-  for (const [id, found] of byModel) {
-    needs.push({ alerts: found, mark: worst(found).severity, title: names.get(id) ?? found[0].modelKey, text: told(found) + ".", link: `#/models/${id}`, action: "See the model" });
-  }
+  needs.push(...grouped((alerts.data ?? []).filter(due)).map((found) => ofAlerts(found, names)));
   running.forEach((e, i) => {
     const verdict = results[i].data && conclusion(e, results[i].data, names);
     if (!(verdict?.decided || verdict?.broken || verdict?.harmful || Date.now() >= ends(e))) return;
@@ -200,6 +196,15 @@ function Needs() {
       ))}</ul></details>}
     </section>
   );
+}
+
+function ofAlerts(alerts: any[], names: Map<string, string>): Need {
+  const first = alerts[0], name = (a: any): string => names.get(a.modelId) ?? a.modelKey;
+  const each = [...new Map(alerts.map((a) => [a.modelId, a])).values()], text = told(alerts);
+  const need = { alerts, mark: worst(alerts).severity, link: `#/models/${first.modelId}` };
+  if (each.length === 1) return { ...need, title: name(first), text: text + ".", action: "See the model" };
+  const same = alerts.every((a) => a.rule === "predictor_psi" || text.includes(told([a])));
+  return { ...need, title: first.family, text: `${each.length > 3 ? plural(each.length, "model") : list(each.map(name))}: ${text}.${same ? "" : ` The figures are of ${name(first)}.`}`, action: "See a model" };
 }
 
 function ofOptimization(o: any, results: any): Need[] {
@@ -236,7 +241,7 @@ function failures(jobs: any[]): any[] {
 
 /** Nothing was answered yet: how to begin. The page changes by itself with the first answer. */
 function Empty() {
-  const url = new URL("..", location.href.split("#")[0]).href.replace(/\/$/, "");
+  const url = base.replace(/\/$/, "");
   const optimizations = useGet("v2/optimizations?limit=100"), history = useGet("v1/interaction-history?limit=1"), families = useGet<any[]>("+v1/families");
   if (![optimizations, history, families].every((s) => s.data || s.error)) return <Waiting />;
   const total = optimizations.data?.total;

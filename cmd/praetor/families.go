@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
 	"fmt"
 	"io"
 
@@ -82,7 +81,7 @@ type modelsPromote struct {
 func (c *modelsPromote) Run(ctx limited, env *environment, engine *client.Client, m *api.Model) error {
 	s, err := engine.Models.Transition(ctx, m.ID, api.Transition{
 		Status: c.To, Actor: c.Actor, MetricsSnapshot: c.Metric, BypassRollbackGuard: c.BypassGuard,
-	}, client.IdempotencyKey(rand.Text()))
+	})
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -184,7 +183,7 @@ func (c *modelsTrain) Run(ctx context.Context, call limited, env *environment, e
 	if c.Lake || c.From != "" || c.To != "" {
 		on.Source = "lake"
 	}
-	job, err := engine.Models.StartTrainingOn(call, m.ID, on, client.IdempotencyKey(rand.Text()))
+	job, err := engine.Models.StartTrainingOn(call, m.ID, on)
 	if err != nil {
 		return err
 	}

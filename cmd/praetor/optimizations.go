@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -41,7 +40,7 @@ func (c *optimizationsCreate) Run(ctx limited, env *environment, engine *client.
 	if err := json.Unmarshal(raw, &wanted); err != nil {
 		return fmt.Errorf("%s: %w", c.File, err)
 	}
-	o, err := engine.Optimizations.Create(ctx, wanted, client.IdempotencyKey(rand.Text()))
+	o, err := engine.Optimizations.Create(ctx, wanted)
 	if err != nil {
 		return err
 	}
@@ -288,7 +287,7 @@ type optimizationsStatus struct {
 }
 
 func (c *optimizationsStatus) Run(ctx limited, env *environment, engine *client.Client, o *api.Optimization) error {
-	changed, err := engine.Optimizations.Update(ctx, o.ID, api.OptimizationPatch{Status: &c.Status}, client.IdempotencyKey(rand.Text()))
+	changed, err := engine.Optimizations.Update(ctx, o.ID, api.OptimizationPatch{Status: &c.Status})
 	if err != nil {
 		return err
 	}

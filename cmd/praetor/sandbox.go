@@ -1,8 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
-
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/client"
 )
@@ -18,7 +16,7 @@ type sandboxCreate struct {
 }
 
 func (c *sandboxCreate) Run(ctx limited, env *environment, engine *client.Client) error {
-	s, err := engine.Tenants.CreateSandbox(ctx, client.IdempotencyKey(rand.Text()))
+	s, err := engine.Tenants.CreateSandbox(ctx)
 	if err != nil {
 		return err
 	}
@@ -41,7 +39,7 @@ type sandboxDelete struct {
 }
 
 func (c *sandboxDelete) Run(ctx limited, env *environment, engine *client.Client) error {
-	if err := engine.Tenants.DeleteSandbox(ctx, c.ID, client.IdempotencyKey(rand.Text())); err != nil {
+	if err := engine.Tenants.DeleteSandbox(ctx, c.ID); err != nil {
 		return err
 	}
 	return printDone(env, c.JSON, "deleted", "sandbox", c.ID)

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"fmt"
 	"strings"
 
@@ -26,7 +25,7 @@ type tenantsCreate struct {
 }
 
 func (c *tenantsCreate) Run(ctx limited, env *environment, engine *client.Client) error {
-	tenant, err := engine.Tenants.Create(ctx, c.ID, c.Name, client.IdempotencyKey(rand.Text()))
+	tenant, err := engine.Tenants.Create(ctx, c.ID, c.Name)
 	if err != nil {
 		return err
 	}
@@ -107,7 +106,7 @@ func (c *tenantsDelete) Run(ctx context.Context, env *environment) error {
 		return err
 	}
 	defer done()
-	if err := engine.Tenants.Delete(ctx, c.ID, client.IdempotencyKey(rand.Text())); err != nil {
+	if err := engine.Tenants.Delete(ctx, c.ID); err != nil {
 		return err
 	}
 	return printDone(env, c.JSON, "deleted", "tenant", c.ID)

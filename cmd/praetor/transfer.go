@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -63,7 +62,7 @@ func (c *modelsImport) Run(ctx limited, env *environment, engine *client.Client)
 		return fmt.Errorf("%s is not JSON, as a model of format %s is", c.File, c.Format)
 	}
 	in := api.Import{Format: c.Format, Model: model, Key: c.ModelKey, Name: c.ModelName}
-	m, err := engine.Models.Import(ctx, in, client.IdempotencyKey(rand.Text()))
+	m, err := engine.Models.Import(ctx, in)
 	if err != nil {
 		return err
 	}

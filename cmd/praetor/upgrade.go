@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
 	"fmt"
 
 	"github.com/praetor-engine/praetor/api"
@@ -14,7 +13,7 @@ type modelsUpgrade struct {
 }
 
 func (c *modelsUpgrade) Run(ctx limited, env *environment, engine *client.Client, m *api.Model) error {
-	made, err := engine.Models.Upgrade(ctx, m.ID, c.Experiment, client.IdempotencyKey(rand.Text()))
+	made, err := engine.Models.Upgrade(ctx, m.ID, c.Experiment)
 	if err != nil {
 		return err
 	}
@@ -34,7 +33,7 @@ type modelsReset struct {
 }
 
 func (c *modelsReset) Run(ctx limited, env *environment, engine *client.Client, m *api.Model) error {
-	reset, err := engine.Models.ResetLearning(ctx, m.ID, c.Input, client.IdempotencyKey(rand.Text()))
+	reset, err := engine.Models.ResetLearning(ctx, m.ID, c.Input)
 	if err != nil {
 		return err
 	}

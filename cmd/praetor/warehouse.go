@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -86,7 +85,7 @@ func (c *warehouseConnect) Run(ctx context.Context, env *environment) error {
 		return err
 	}
 	defer done()
-	n, err := engine.Warehouse.CreateConnection(ctx, wanted, client.IdempotencyKey(rand.Text()))
+	n, err := engine.Warehouse.CreateConnection(ctx, wanted)
 	if err != nil {
 		return err
 	}
@@ -203,7 +202,7 @@ func (c *metricsCreate) Run(ctx context.Context, env *environment) error {
 		return err
 	}
 	defer done()
-	if m, err = engine.Warehouse.CreateMetric(ctx, m, client.IdempotencyKey(rand.Text())); err != nil {
+	if m, err = engine.Warehouse.CreateMetric(ctx, m); err != nil {
 		return err
 	}
 	return c.print(env, m, "created the %s metric %s (%s)\n", m.Kind, m.ID, m.Name)

@@ -210,7 +210,7 @@ func printLate(w io.Writer, variants []api.VariantResult) error {
 	var rows [][]string
 	for _, v := range variants {
 		if l := v.Late; l != nil {
-			rows = append(rows, []string{v.Variant, strconv.FormatUint(l.Positives, 10), fmt.Sprintf("%.2f", l.Value), decimal(&l.Rate), decimal(&l.Mean)})
+			rows = append(rows, []string{v.Variant, strconv.FormatUint(l.Positives, 10), fmt.Sprintf("%.2f", l.Value), figure(&l.Rate), figure(&l.Mean)})
 		}
 	}
 	if rows == nil {

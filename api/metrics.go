@@ -17,6 +17,8 @@ type TrainingMetrics struct {
 	// Unjoined is how many answers the training left out because their decisions were not remembered.
 	Unjoined   int    `json:"unjoined,omitempty"`
 	Evaluation string `json:"evaluation"` // "holdout" or "in_sample"
+	// HeldOutBy says how a holdout was chosen: by "customer" or by "row".
+	HeldOutBy string `json:"heldOutBy,omitempty"`
 	// Offers are the observed rates of a bandit's offers, those with the most
 	// samples, by ascending id.
 	Offers []OfferRate `json:"offers,omitempty"`

@@ -6273,6 +6273,7 @@ components:
         calibration: {type: number, format: double, description: "mean score by positive rate: 1 for scores as high as the outcomes"}
         unjoined: {type: integer, format: int64, description: "answers that the training left out because their decisions were not remembered, mostly as they came after the reward window; absent for 0"}
         evaluation: {type: string, enum: [holdout, in_sample]}
+        heldOutBy: {type: string, enum: [customer, row], description: "of a holdout. By row with fewer than 50 customers and for `neural_cf`: the figures then hold only for customers that the model has seen"}
         offers: {type: array, items: {$ref: "#/components/schemas/OfferRate"}, description: "of a bandit, those with the most samples"}
     OfferRate:
       type: object

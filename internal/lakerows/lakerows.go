@@ -26,6 +26,7 @@ type Order struct {
 	Spec           learn.Spec       `json:"spec"` // of a model that does not learn from silence: that takes all files at once
 	Columns        []boosted.Column `json:"columns"`
 	WithoutHeldOut bool             `json:"withoutHeldOut"`
+	ByCustomer     bool             `json:"byCustomer,omitempty"` // whole customers are held out
 }
 
 // Write reads an order from in and writes its rows to out, as the ML worker takes them.
@@ -66,6 +67,9 @@ func (s *source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	return lakefile.Scan(ctx, s.lake, files, func(o *decision.Outcome) error {
 		if o.ID.Index > s.Through || !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
 			return nil
+		}
+		if s.ByCustomer {
+			ex.KeepWithCustomer()
 		}
 		return f(&ex)
 	})

@@ -42,6 +42,7 @@ func (s inOrder) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	var scratch decision.Row
 	return history(ctx, 0, outcomes, func(o *decision.Outcome) error {
 		if s.spec.Example("m", o, &ex, &scratch) {
+			ex.KeepWithCustomer()
 			return f(&ex)
 		}
 		return nil
@@ -79,7 +80,7 @@ func TestRowsAreTheEngines(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, f := range files {
-			order := Order{Files: []string{f.Name}, Through: outcomes, ModelID: "m", Spec: *spec, Columns: enc.Columns(), WithoutHeldOut: part == boosted.FittingRows}
+			order := Order{Files: []string{f.Name}, Through: outcomes, ModelID: "m", Spec: *spec, Columns: enc.Columns(), WithoutHeldOut: part == boosted.FittingRows, ByCustomer: true}
 			text, err := json.Marshal(order)
 			if err != nil {
 				t.Fatal(err)

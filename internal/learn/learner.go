@@ -233,6 +233,7 @@ type Example struct {
 	At         int64 // Unix milliseconds
 	Positive   bool
 	Weight     float64 // > 0
+	Tenth      Tenth   // of the customer; 0: the id of the row decides whether it is held out
 }
 
 // Label returns 1 for a positive example, else 0.
@@ -242,7 +243,3 @@ func (e *Example) Label() float64 {
 	}
 	return 0
 }
-
-// HeldOut reports whether the example belongs to the fifth of the rows that
-// training keeps for its metrics.
-func (e *Example) HeldOut() bool { return e.ID.Hash()%5 == 0 }

@@ -27,12 +27,21 @@ type Source struct {
 	At decision.Time
 	// Outcomes gives others than the history; nil: the history's.
 	Outcomes func(ctx context.Context, f func(*decision.Outcome) error) error
+	// ByCustomer holds out whole customers.
+	ByCustomer bool
 
 	unjoined atomic.Int64
 }
 
-// Unjoined returns how many answers the last scan left out because their decisions were not remembered.
-func (s *Source) Unjoined() int { return int(s.unjoined.Load()) }
+// Describe adds to a training's metrics how its rows were held out, and what the last scan left out.
+func (s *Source) Describe(m *learn.Metrics) {
+	m.Unjoined = int(s.unjoined.Load())
+	if m.Evaluation == learn.EvaluationHoldout {
+		if m.HeldOutBy = learn.ByRow; s.ByCustomer {
+			m.HeldOutBy = learn.ByCustomer
+		}
+	}
+}
 
 // Scan implements learn.Source.
 func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
@@ -62,10 +71,13 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 		scan = learn.InOrderOfDecisions(scan, window)
 	}
 	example := func(o *decision.Outcome) error {
-		if s.Spec.Example(s.ModelID, o, &ex, &scratch) {
-			return f(&ex)
+		if !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
+			return nil
 		}
-		return nil
+		if s.ByCustomer {
+			ex.KeepWithCustomer()
+		}
+		return f(&ex)
 	}
 	if !mixes {
 		return s.Spec.JoinImpressions(scan, s.impressionTypes(), example)

@@ -62,7 +62,7 @@ func (s *Training) trainBoosted(ctx context.Context, spec learn.Spec, src learn.
 	// Learning from silence joins impressions with answers that may be in other files.
 	if l, ok := src.(lakeSource); ok && worker.ReadsLake() && !spec.Reward.Silence {
 		g.files = l.from.Parts()
-		g.order = lakerows.Order{Through: l.from.Through, ModelID: l.ModelID, Spec: spec, Columns: enc.Columns()}
+		g.order = lakerows.Order{Through: l.from.Through, ModelID: l.ModelID, Spec: spec, Columns: enc.Columns(), ByCustomer: l.ByCustomer}
 	}
 	var measured []byte
 	if enc.HeldOut() {

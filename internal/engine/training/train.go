@@ -116,11 +116,14 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		src.Outcomes, through = from.Each, from.Through
 		data = lakeSource{src, from}
 	}
+	if src.ByCustomer, err = learn.HoldsOutCustomers(ctx, &spec, src); err != nil {
+		return err
+	}
 	trained, err := s.trainer(spec.Type)(ctx, spec, data, learn.TrainOptions{Seed: through, Progress: j.Report})
 	if err != nil {
 		return err
 	}
-	trained.Metrics.Unjoined = src.Unjoined()
+	src.Describe(&trained.Metrics)
 	metrics, err := json.Marshal(trained.Metrics)
 	if err != nil {
 		return fmt.Errorf("engine: encode the metrics: %w", err)

@@ -129,10 +129,7 @@ func (t *trainer) evaluate(ctx context.Context) (learn.Metrics, error) {
 	rows := make([]scored, 0, t.rows/4)
 	err := t.scan(ctx, doneCount, 1, func(ex *learn.Example) {
 		if ex.HeldOut() {
-			rows = append(rows, scored{
-				z: view.logOdds(ex.Row, nil), weight: ex.Weight, positive: ex.Positive,
-				half: uint8(ex.ID.Hash() / 5 & 1), // the residue modulo 5 is used up
-			})
+			rows = append(rows, scored{z: view.logOdds(ex.Row, nil), weight: ex.Weight, positive: ex.Positive, half: ex.Half()})
 		}
 	})
 	if err != nil {

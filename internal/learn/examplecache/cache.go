@@ -25,7 +25,7 @@ const Limit = 256 << 20
 //
 //	varint   log index, less that of the row before
 //	uvarint  sequence number in its log entry
-//	byte     1: positive, 2: the weight is 1, else it follows
+//	byte     1: positive, 2: the weight is 1, else it follows; plus 4 × its learn.Tenth
 //	float64  weight
 //	values:  uvarint  8 × number of the field, from 1, plus its decision.ValueKind
 //	         float64  of a number or boolean
@@ -79,6 +79,7 @@ const (
 
 	flagPositive = 1
 	flagOne      = 2
+	tenthShift   = 2
 )
 
 // New makes a cache of at most limit bytes for the fields that uses reports.
@@ -89,7 +90,7 @@ func New(limit int, uses func(field string) bool) *Cache {
 // Complete reports whether every example added is remembered.
 func (t *Cache) Complete() bool { return !t.lost }
 
-// Add remembers an example's id, row, label and weight.
+// Add remembers an example's id, row, label, weight and tenth.
 func (t *Cache) Add(ex *learn.Example) {
 	if t.lost {
 		return
@@ -142,9 +143,9 @@ func (t *Cache) appendHead(b []byte, ex *learn.Example) []byte {
 	b = binary.AppendVarint(b, int64(ex.ID.Index-t.last))
 	t.last = ex.ID.Index
 	b = binary.AppendUvarint(b, uint64(ex.ID.Seq))
-	var flags byte
+	flags := byte(ex.Tenth) << tenthShift
 	if ex.Positive {
-		flags = flagPositive
+		flags |= flagPositive
 	}
 	if ex.Weight == 1 {
 		return append(b, flags|flagOne)
@@ -214,6 +215,7 @@ type Row struct {
 	ID       decision.InteractionID
 	Positive bool
 	Weight   float64
+	Tenth    learn.Tenth
 	Values   []Value // in the order of the row
 }
 
@@ -250,7 +252,7 @@ func (r *Row) read(b []byte) []byte {
 	seq, m := binary.Uvarint(b[n:])
 	r.ID.Seq = uint32(seq)
 	b = b[n+m:]
-	r.Positive, r.Weight = b[0]&flagPositive != 0, 1
+	r.Positive, r.Weight, r.Tenth = b[0]&flagPositive != 0, 1, learn.Tenth(b[0]>>tenthShift)
 	one := b[0]&flagOne != 0
 	b = b[1:]
 	if !one {
@@ -322,7 +324,7 @@ func (t *Cache) scan(ctx context.Context, f func(*learn.Example) error) error {
 			}
 			fields = append(fields, field)
 		}
-		ex = learn.Example{ID: row.ID, Row: fields, Positive: row.Positive, Weight: row.Weight}
+		ex = learn.Example{ID: row.ID, Row: fields, Positive: row.Positive, Weight: row.Weight, Tenth: row.Tenth}
 		return f(&ex)
 	})
 }

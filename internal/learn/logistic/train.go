@@ -109,7 +109,7 @@ func (t *training) read(ctx context.Context, spec *learn.Spec, src learn.Source)
 func (t *training) replay(ctx context.Context, p *profile, places layout, rows *examplecache.Cache) (filled int, err error) {
 	fields := t.d.cachedFields(rows)
 	err = rows.Each(ctx, func(r *examplecache.Row) error {
-		ex := learn.Example{ID: r.ID, Positive: r.Positive, Weight: r.Weight}
+		ex := learn.Example{ID: r.ID, Positive: r.Positive, Weight: r.Weight, Tenth: r.Tenth}
 		t.d.setCached(places.next(p.heldOutRows > 0 && ex.HeldOut()), &ex, r.Values, fields)
 		filled++
 		return nil

@@ -88,7 +88,7 @@ func (m *measurement) place(ex *learn.Example) (p place, counts bool) {
 		if ex.Positive {
 			p.positive = 1
 		}
-		p.half = int(ex.ID.Hash() / 5 & 1) // the residue modulo 5 is that of the held-out rows
+		p.half = int(ex.Half())
 	}
 	if ex.At > m.recentFrom && ex.At <= int64(m.Now) {
 		p.recent = 1

@@ -166,6 +166,20 @@ func (p *pass) counts(sh *shard, v *view, at place, stage int) bool {
 	return float64(uint32(hash>>8))/(1<<32) < shares[stage] && sh.knows(v, v.chunk, int(at.at))
 }
 
+// inheritSilence notes in a repeated ranking that the silence of the one that it replaces counts. So it
+// does not count again, and an answer takes it back.
+func (v view) inheritSilence(old view) {
+	if old.flags&(flagLabeled|flagCounted) != flagCounted || old.family() != v.family() || old.customer() != v.customer() {
+		return
+	}
+	was, is := old.ranking(), v.ranking()
+	if rank := v.rankOf(is, old.offerID(was, was.counted())); rank >= 0 {
+		_, from, _ := v.chunk.head(v.place)
+		v.chunk.data[from] |= flagCounted
+		is.setCounted(rank)
+	}
+}
+
 // Uncount takes back that the silence of decisions counts: it could not be recorded.
 func (s *Store) Uncount(all []Match) {
 	for i := range all {

@@ -1,8 +1,10 @@
 package pending
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -148,5 +150,34 @@ func TestCountedDecisions(t *testing.T) {
 	}
 	if len(seen) < 495 { // the delays of 1000 successes leave one in a thousand open
 		t.Errorf("the silence of %d decisions counts, want nearly all 500", len(seen))
+	}
+}
+
+// A client repeats a ranking after a timeout, when the silence of the first one counts already.
+func TestARepeatedRankingIsNotSilentTwice(t *testing.T) {
+	s := New(Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20})
+	const start, decisions = decision.Time(1_700_000_000_000), 100
+	rng, all := rand.New(rand.NewPCG(1, 2)), func(string, string) bool { return true }
+	var made []*Decision
+	for i := range decisions {
+		d := newDecision(s, start, rng)
+		d.ID = fmt.Sprint("d", i)
+		s.Remember(d)
+		s.delaysOf(d.Tenant, d.Family).add(1) // successes come at once
+		made = append(made, d)
+	}
+	first := s.Provisional(start+10_000, all, decisions)
+	for _, d := range made {
+		d.At += 10_000
+		slices.Reverse(d.Offers)
+		s.Remember(d)
+	}
+	if again := s.Provisional(start+20_000, all, decisions); len(first) < decisions/2 || len(first)+len(again) > decisions {
+		t.Errorf("%d silences count, and %d after the repetition, want at most %d in all", len(first), len(again), decisions)
+	}
+	for _, c := range first {
+		if m, _ := seek(s, 1, "t1", c.ID, ""); m.Counted == nil || m.Counted.OfferID != c.OfferID {
+			t.Fatalf("an answer takes back %+v, want the no to %s", m.Counted, c.OfferID)
+		}
 	}
 }

@@ -182,6 +182,9 @@ func (v *view) family() string {
 	return model.String()
 }
 
+// customer returns the decision's customer. The view must not have been read further than its head.
+func (v view) customer() string { return v.body.String() }
+
 // madeBy reports whether a key chose the decision's id.
 func (v *view) madeBy(keyID string) bool {
 	model := v.model

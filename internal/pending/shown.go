@@ -99,6 +99,16 @@ func (v view) offerID(r ranking, rank int) string {
 	return offer.String()
 }
 
+// rankOf returns the rank of an offer, −1 if the decision does not have it.
+func (v view) rankOf(r ranking, offerID string) int {
+	for i := range r.len() {
+		if v.offerID(r, i) == offerID {
+			return i
+		}
+	}
+	return -1
+}
+
 // silentOffer returns the rank and the id of the offer that the decision's silence is a no to. Of
 // several that were shown, the hash of the decision's id takes one.
 func (v *view) silentOffer(node uint32) (rank int, id string) {
@@ -128,13 +138,10 @@ func (s *Store) Show(tenant uint32, tenantID string, o *decision.Outcome) {
 			return
 		}
 		r := v.ranking()
-		for i := range r.len() {
-			if v.offerID(r, i) == o.OfferID {
-				state := r.state(i)
-				state.shown = true
-				r.set(i, state)
-				return
-			}
+		if rank := v.rankOf(r, o.OfferID); rank >= 0 {
+			state := r.state(rank)
+			state.shown = true
+			r.set(rank, state)
 		}
 	})
 }

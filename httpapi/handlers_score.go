@@ -1,7 +1,10 @@
 package httpapi
 
 import (
+	"crypto/sha256"
 	"errors"
+	"fmt"
+	"math/rand/v2"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -139,6 +142,9 @@ const fewExplained = 20
 
 func (s *Server) answerRanking(rq *request) error {
 	s.ask(rq, s.now())
+	if rq.idempotencyKey != "" {
+		rq.makeRepeatable()
+	}
 	if err := s.engine.Rank(rq.ctx, &rq.score.request, &rq.score.answer); err != nil {
 		return err
 	}
@@ -146,6 +152,16 @@ func (s *Server) answerRanking(rq *request) error {
 		return scoring.ErrAnswerTooLarge
 	}
 	return nil
+}
+
+// makeRepeatable gives all tries of a ranking one decision id and the same random draws, on every
+// node. Nothing is looked up, so the key with another request is another decision, not a conflict.
+func (rq *request) makeRepeatable() {
+	h := sha256.New()
+	_, _ = fmt.Fprintf(h, "%q %q %q ", rq.tenant(), rq.about, rq.idempotencyKey)
+	_, _ = h.Write(rq.body)
+	sum, req := [sha256.Size]byte(h.Sum(nil)), &rq.score.request
+	req.Key, req.Rand = scoring.Key(sum[:]), rand.New(rand.NewChaCha8(sum))
 }
 
 // offerSetBody reads the body of a ranking into the score memory.

@@ -1480,6 +1480,7 @@ paths:
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Strict"}
         - {$ref: "#/components/parameters/Prefer"}
+        - {$ref: "#/components/parameters/RankingKey"}
       requestBody:
         required: true
         content:
@@ -1567,6 +1568,7 @@ paths:
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Strict"}
         - {$ref: "#/components/parameters/Prefer"}
+        - {$ref: "#/components/parameters/RankingKey"}
       requestBody:
         required: true
         content:
@@ -4432,6 +4434,7 @@ components:
     Tenant: {name: X-Tenant-Id, in: header, description: the tenant to act in; for the operator's key only, schema: {type: string}}
     RequestId: {name: X-Request-Id, in: header, description: "1 to 128 of A-Z a-z 0-9 . _ -; returned with the answer", schema: {type: string}}
     IdempotencyKey: {name: Idempotency-Key, in: header, description: "makes a repetition of the request harmless for 24 hours; where the answer has a secret, only with the same API key", schema: {type: string, minLength: 1, maxLength: 255}}
+    RankingKey: {name: Idempotency-Key, in: header, description: "the same key and body give the same `decisionId` and the same random draws, so a repeated ranking is one decision; a `decisionId` in the body wins", schema: {type: string}}
     MinIndex: {name: X-Min-Index, in: header, description: wait until this node has applied the index, schema: {type: integer, format: int64, minimum: 0}}
   headers:
     RequestIdHeader: {description: id of the request, required: true, schema: {type: string}}

@@ -161,7 +161,7 @@ func checkOperation(t *testing.T, name string, rt *route, op *openapi3.Operation
 		params = append(params, p.Value.In+":"+p.Value.Name)
 	}
 	want := map[string]bool{
-		"header:Idempotency-Key": rt.write, "header:X-Min-Index": !rt.write && !rt.idle, "query:consistency": rt.strong,
+		"header:Idempotency-Key": rt.write || rt.ranks, "header:X-Min-Index": !rt.write && !rt.idle, "query:consistency": rt.strong,
 		"header:X-Tenant-Id": !public, "query:strict": op.RequestBody != nil && !rt.binary,
 	}
 	for _, segment := range strings.Split(rt.path, "/") {

@@ -166,6 +166,9 @@ func (rq *request) readHeaders(h *fasthttp.RequestHeader) error {
 	if rq.route.ofrep {
 		rq.ifNoneMatch = string(h.Peek("If-None-Match"))
 	}
+	if rq.route.ranks { // any text will do: it is only hashed
+		rq.idempotencyKey = string(h.PeekCanonical(headerIdempotencyKey))
+	}
 	if !rq.route.write {
 		return nil
 	}

@@ -17,6 +17,7 @@ type route struct {
 	handle       handler
 	class        Class         // for rate limits; empty: never limited
 	write        bool          // changes state: Idempotency-Key in, X-Applied-Index out
+	ranks        bool          // an Idempotency-Key gives the decision its id
 	secret       bool          // answers with a secret: only the API key that sent an Idempotency-Key may repeat it
 	tenantless   bool          // the operator needs no X-Tenant-Id
 	open         bool          // needs no key for an optimization that says so

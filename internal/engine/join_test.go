@@ -374,3 +374,17 @@ func TestOutcomesArriveAtOtherNodes(t *testing.T) {
 func fieldsOfFamily(family *string) catalogue.ModelFields {
 	return catalogue.ModelFields{Family: family}
 }
+
+// Its id has the mark of the family, as one that is drawn has.
+func TestALateOutcomeOfAKeyedRankingStaysInItsFamily(t *testing.T) {
+	n := fresh(t, quick)
+	m := n.model("m", decision.ThompsonBandit, "family", `"f"`)
+	n.model("other", decision.ThompsonBandit, "family", `"g"`)
+	id := strings.Clone(n.answer(scoring.Request{ModelID: m.ID, Key: scoring.Key{1}, CustomerID: "c", Offers: []scoring.Offer{{ID: "a"}}}).DecisionID)
+	n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
+	late := []machine.OutcomeInput{{Outcome: decision.Outcome{DecisionID: id, CustomerID: "c", OfferID: "a", Type: "accept"}}}
+	n.record(late...)
+	if o := late[0]; o.Joined || o.Family != "f" {
+		t.Errorf("got joined %t and the family %q, want false and f", o.Joined, o.Family)
+	}
+}

@@ -1,9 +1,11 @@
 package pending
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math/bits"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -116,6 +118,35 @@ func (s *Store) NewID(dst []byte, tenant uint32, family string, at decision.Time
 		return draw()
 	}
 	return text
+}
+
+// KeySize is the size of what tells a ranking with an idempotency key from all others.
+const KeySize = 13
+
+const keyedPrefix = "key_"
+
+// AppendKeyedID appends the id of a ranking with an idempotency key: the key and the mark of the family.
+// Every node makes the same one. It names no node and no time, so it counts as a client's id.
+func AppendKeyedID(dst []byte, key [KeySize]byte, family string) []byte {
+	var raw [KeySize + 2]byte
+	binary.BigEndian.PutUint16(raw[copy(raw[:], key[:]):], Mark(family))
+	return decision.IDEncoding.AppendEncode(append(dst, keyedPrefix...), raw[:])
+}
+
+// MarkOf returns the mark in an id that the engine made.
+func MarkOf(id string) (mark uint16, ok bool) {
+	if made, ok := decision.ParseDecisionID(id); ok {
+		return uint16(made.Random), true
+	}
+	text, ok := strings.CutPrefix(id, keyedPrefix)
+	if !ok {
+		return 0, false
+	}
+	raw, err := decision.IDEncoding.DecodeString(text)
+	if err != nil || len(raw) != KeySize+2 {
+		return 0, false
+	}
+	return binary.BigEndian.Uint16(raw[KeySize:]), true
 }
 
 // Mark returns the lowest 16 bits of the ids of a family's decisions.

@@ -145,7 +145,7 @@ func (s *Service) remember(req *Request, a *Answer) {
 		ModelID: m.ID, Family: m.Family, Variant: a.Variant, ExperimentID: a.ExperimentID, Version: m.Version,
 		CustomerID: req.CustomerID, ChannelID: req.ChannelID, Row: req.Row, Offers: d.Offers[:0],
 	}
-	if req.DecisionID != "" {
+	if req.DecisionID != "" || req.Key != (Key{}) {
 		d.KeyID = req.KeyID
 	}
 	for i := range a.Ranked {

@@ -28,6 +28,8 @@ type Request struct {
 	// DryRun leaves no trace: the decision has no id, is not counted, logged or
 	// remembered, and assigns nobody.
 	DryRun bool
+	// Key is the same in all tries of a ranking, and gives its decision an id unless DecisionID does.
+	Key Key
 
 	ChannelID string
 	// Offer is, for Score, the offer to score; without an id a bandit with arms
@@ -39,6 +41,9 @@ type Request struct {
 	// returns ErrAnswerTooLarge, and there is no decision.
 	MaxExplained int
 }
+
+// Key is a hash of an idempotency key and its request. The zero value is none.
+type Key = [pending.KeySize]byte
 
 // Offer is one offer of a request.
 type Offer struct {

@@ -156,7 +156,11 @@ func (s *Service) name(req *Request, a *Answer, ranking bool) (served string) {
 	if a.DecisionID != "" || !ranking && a.target.Log == nil {
 		return a.DecisionID
 	}
-	a.newID = s.config.Pending.NewID(a.newID[:0], a.target.Ordinal, a.target.Family, req.At, req.Rand)
+	if req.Key != (Key{}) {
+		a.newID = pending.AppendKeyedID(a.newID[:0], req.Key, a.target.Family)
+	} else {
+		a.newID = s.config.Pending.NewID(a.newID[:0], a.target.Ordinal, a.target.Family, req.At, req.Rand)
+	}
 	a.DecisionID = alias(a.newID)
 	if req.CustomerID != "" {
 		return ""

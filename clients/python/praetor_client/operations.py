@@ -75,16 +75,18 @@ def rank(
     context: Attributes | None = None,
     channel: str | None = None,
     explain: bool = False,
+    decision_id: str | None = None,
 ) -> Steps[Decision]:
     """Ranks offers for a customer.
 
     An offer is its id, or a mapping with `id` and, if there are any,
     `attributes`, `value`, `categoryId`, `name`. Ids that are whole numbers are sent, and
     come back, as text. Attributes may be a pandas.Series, such as a row of a table.
+    With a `decision_id` of your own, a ranking that is repeated is one decision.
     """
     if isinstance(offers, (str, Mapping)) or hasattr(offers, "columns"):  # their letters, keys or columns would be ranked
         raise TypeError(f'offers must be a list, got a {type(offers).__name__}; each offer is an id, or a mapping with id and attributes')
-    body = _given(customerId=customer, customerAttributes=attributes, context=context, channelId=channel)
+    body = _given(customerId=customer, customerAttributes=attributes, context=context, channelId=channel, decisionId=decision_id)
     body["offers"] = [_offer(o) for o in offers]
     path = _scorer(model, family, "/score-offer-set")
     raw = yield from session.call("POST", path, body, {"explain": True} if explain else None, scores=True)

@@ -115,7 +115,7 @@ export class Client {
   async rank(
     model: string | { family: string },
     offers: Offer[],
-    more: { customer?: string; attributes?: Attributes; context?: Attributes; channel?: string; explain?: boolean } = {},
+    more: { customer?: string; attributes?: Attributes; context?: Attributes; channel?: string; explain?: boolean; decisionId?: string } = {},
   ): Promise<Decision> {
     const answer = await this.#call<Schemas["FamilyRanking"]>({
       method: "POST",
@@ -126,6 +126,7 @@ export class Client {
         customerAttributes: more.attributes,
         context: more.context,
         channelId: more.channel,
+        decisionId: more.decisionId,
         offers: offers.map((o) => (typeof o === "string" ? { id: o } : o)),
       },
       kind: "score",

@@ -69,11 +69,12 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Princi
 	}
 	for i := range elsewhere {
 		take(&elsewhere[i])
-		if o := elsewhere[i].outcome; o.Lost() {
+		o := elsewhere[i].outcome
+		if o.Lost() {
 			s.Lost.Add(1)
-			if o.ModelID == "" && scope == nil {
-				o.Family = cmp.Or(s.recordedFamily(t, o), s.marks.family(&s.Machine.Directory, t.ID, o.DecisionID))
-			}
+		}
+		if mark, ok := pending.MarkOf(o.DecisionID); ok && !o.Joined && o.ModelID == "" && scope == nil {
+			o.Family = cmp.Or(s.recordedFamily(t, o), s.marks.family(&s.Machine.Directory, t.ID, mark))
 		}
 	}
 	return refused

@@ -3,7 +3,6 @@ package outcomes
 import (
 	"sync"
 
-	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/pending"
 )
@@ -20,9 +19,9 @@ type mark struct {
 	bits     uint16
 }
 
-// family returns the one family of a tenant that has the id's mark, else "". The first call after
+// family returns the one family of a tenant that has a mark, else "". The first call after
 // a change of models looks at all of them.
-func (m *marks) family(d *machine.Directory, tenantID, decisionID string) string {
+func (m *marks) family(d *machine.Directory, tenantID string, bits uint16) string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if changes := d.ModelChanges(); changes != m.changes {
@@ -36,6 +35,5 @@ func (m *marks) family(d *machine.Directory, tenantID, decisionID string) string
 			m.families[key] = family
 		}
 	}
-	id, _ := decision.ParseDecisionID(decisionID)
-	return m.families[mark{tenantID, uint16(id.Random)}]
+	return m.families[mark{tenantID, bits}]
 }

@@ -1,0 +1,48 @@
+package httpapi
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+)
+
+// Every ranking is sent twice, and every second customer accepts.
+func TestARankingWithAnIdempotencyKeyIsOneDecision(t *testing.T) {
+	a := startAPI(t)
+	id := a.create(`{"key":"m","name":"m","modelType":"thompson_bandit","learningConfig":{"reward":{"silence":"negative"}}}`)
+	type ranking struct {
+		DecisionID string
+		Scores     []struct{ OfferID string }
+	}
+	rank := func(key, more string) (r ranking) {
+		a.must(200, post, "/api/v1/algorithm-models/"+id+"/score-offer-set", a.service,
+			`{"offers":[{"id":"a"},{"id":"b"},{"id":"c"}],`+more+`}`, "Idempotency-Key: "+key).into(t, &r)
+		return r
+	}
+	const visits, customer = 20, `"customerId":"c"`
+	for i := range visits {
+		first, again := rank(fmt.Sprint("k", i), customer), rank(fmt.Sprint("k", i), customer)
+		if fmt.Sprint(first) != fmt.Sprint(again) {
+			t.Errorf("the repetition is %v, want %v", again, first)
+		}
+		if i%2 == 0 {
+			a.must(201, post, "/api/v1/respond", a.service, `{"decisionId":"`+again.DecisionID+`","outcome":"accept"}`)
+		}
+	}
+	a.engine.Outcomes.RecordSilence(t.Context(), decision.TimeOf(time.Now().Add(2*time.Hour)))
+	var r struct {
+		Total struct{ Responses, Positives int }
+	}
+	a.must(200, get, "/api/v1/offers", a.viewer, "").into(t, &r)
+	if r.Total.Responses != visits || r.Total.Positives != visits/2 {
+		t.Errorf("got %+v, want %d of %d", r.Total, visits/2, visits)
+	}
+	if rank("k", customer).DecisionID == rank("k", `"customerId":"other"`).DecisionID {
+		t.Error("two requests with one key are one decision")
+	}
+	if got := rank("k", `"decisionId":"mine"`).DecisionID; got != "mine" {
+		t.Errorf("got the id %q, want the client's own", got)
+	}
+}

@@ -15,8 +15,10 @@ type TrainingMetrics struct {
 	// as the outcomes.
 	Calibration float64 `json:"calibration"`
 	// Unjoined is how many answers the training left out because their decisions were not remembered.
-	Unjoined   int    `json:"unjoined,omitempty"`
-	Evaluation string `json:"evaluation"` // "holdout" or "in_sample"
+	Unjoined int `json:"unjoined,omitempty"`
+	// IgnoredSilence is how many silent decisions the model did not learn. It then expects too much.
+	IgnoredSilence int    `json:"ignoredSilence,omitempty"`
+	Evaluation     string `json:"evaluation"` // "holdout" or "in_sample"
 	// HeldOutBy says how a holdout was chosen: by "customer" or by "row".
 	HeldOutBy string `json:"heldOutBy,omitempty"`
 	// Offers are the observed rates of a bandit's offers, those with the most

@@ -6144,7 +6144,7 @@ components:
         offerId: {type: string}
         offerName: {type: string}
         score: {type: number, format: double, minimum: 0, maximum: 1}
-        expected: {type: number, format: double, minimum: 0, maximum: 1, description: "of a bandit, the expected success rate, of which the score is a draw"}
+        expected: {type: number, format: double, minimum: 0, maximum: 1, description: "of a bandit, the expected success rate, of which the score is a draw; where several offers of a ranking are shown, it is near the rate of the whole page and too high for one offer"}
         propensity: {type: number, format: double, minimum: 0, maximum: 1, description: "of a bandit, the probability that the offer is first"}
         expectedValue: {type: number, format: double, minimum: 0, description: "with values: the expected success rate × the value"}
         degraded: {type: boolean, description: "external_endpoint: true when the score is the fallback, because the endpoint gave none"}
@@ -6275,6 +6275,7 @@ components:
         positiveRate: {type: number, format: double}
         calibration: {type: number, format: double, description: "mean score by positive rate: 1 for scores as high as the outcomes"}
         unjoined: {type: integer, format: int64, description: "answers that the training left out because their decisions were not remembered, mostly as they came after the reward window; absent for 0"}
+        ignoredSilence: {type: integer, format: int64, description: "recorded silent decisions that the model did not learn, as it has `silence: ignore`; its scores and these metrics are then of reported answers alone; absent for 0"}
         evaluation: {type: string, enum: [holdout, in_sample]}
         heldOutBy: {type: string, enum: [customer, row], description: "of a holdout. By row with fewer than 50 customers and for `neural_cf`: the figures then hold only for customers that the model has seen"}
         offers: {type: array, items: {$ref: "#/components/schemas/OfferRate"}, description: "of a bandit, those with the most samples"}

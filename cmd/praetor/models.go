@@ -150,6 +150,9 @@ func printMetrics(w io.Writer, m api.Metrics) {
 	if b.Len() > 0 {
 		fmt.Fprintf(w, "%-12s%s\n", "metrics", bytes.TrimRight(b.Bytes(), " "))
 	}
+	if n, _ := m.Number("ignoredSilence"); n > 0 {
+		fmt.Fprintf(w, "%-12s it did not learn %.0f silent decisions and expects too much; set learningConfig.reward.silence to negative\n", "warning", n)
+	}
 }
 
 // compact returns JSON in one line, nothing for null and for what is empty.
@@ -210,7 +213,7 @@ func (c *modelsTrain) printJob(env *environment, job *api.Job) error {
 	if m := job.Metrics; m != nil {
 		printMetrics(env.out, api.Metrics{
 			"auc": m.AUC, "logLoss": m.LogLoss, "brier": m.Brier, "accuracy": m.Accuracy, "precision": m.Precision, "recall": m.Recall, "f1": m.F1,
-			"evaluation": m.Evaluation,
+			"evaluation": m.Evaluation, "ignoredSilence": float64(m.IgnoredSilence),
 		})
 	}
 	return nil

@@ -161,3 +161,16 @@ func TestAlertOfYesesToOffersWithoutImpressions(t *testing.T) {
 		}
 	}
 }
+
+// Of 300 customers 60 accept, 20 refuse and the others are silent: the rate is 0.2, and the training sees 0.75.
+func TestATrainingSaysThatItIgnoredSilence(t *testing.T) {
+	s := newShop(fresh(t, quick))
+	deaf := s.model("deaf", decision.LogisticRegression, "family", `"f"`).ID
+	ids := s.visits(300)
+	s.report(ids[:60], "accept", "a")
+	s.report(ids[60:80], "dismiss", "a")
+	s.Outcomes.RecordSilence(s.ctx, now()+2*oneHour)
+	if m := s.train(deaf).Metrics; m.PositiveRate != 0.75 || m.IgnoredSilence != 220 {
+		t.Errorf("got %+v, want a rate of 0.75 and 220 silent decisions", m)
+	}
+}

@@ -30,12 +30,12 @@ type Source struct {
 	// ByCustomer holds out whole customers.
 	ByCustomer bool
 
-	unjoined atomic.Int64
+	unjoined, ignoredSilence atomic.Int64
 }
 
 // Describe adds to a training's metrics how its rows were held out, and what the last scan left out.
 func (s *Source) Describe(m *learn.Metrics) {
-	m.Unjoined = int(s.unjoined.Load())
+	m.Unjoined, m.IgnoredSilence = int(s.unjoined.Load()), int(s.ignoredSilence.Load())
 	if m.Evaluation == learn.EvaluationHoldout {
 		if m.HeldOutBy = learn.ByRow; s.ByCustomer {
 			m.HeldOutBy = learn.ByCustomer
@@ -50,14 +50,20 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	window := s.windows()
 	incomplete := s.incomplete(window)
 	scan := func(f func(*decision.Outcome) error) error {
-		unjoined := int64(0)
-		defer func() { s.unjoined.Store(unjoined) }()
+		var unjoined, ignoredSilence int64
+		defer func() {
+			s.unjoined.Store(unjoined)
+			s.ignoredSilence.Store(ignoredSilence)
+		}()
 		admitted := func(o *decision.Outcome) error {
 			if s.Spec.Misses(s.ModelID, o) {
 				unjoined++
 			}
 			if !s.Spec.Admits(s.ModelID, o) || incomplete(o) {
 				return nil
+			}
+			if o.Type == decision.NoResponse && !s.Spec.Labelled(o) {
+				ignoredSilence++
 			}
 			return f(o)
 		}

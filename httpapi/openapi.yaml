@@ -6698,7 +6698,7 @@ components:
         joined: {type: integer, format: int64, description: "scores that an outcome followed, in the sample of customers that the nodes keep"}
         joinedPositives: {type: integer, format: int64}
         auc: {type: [number, "null"], format: double, description: "of the joined scores; null with one class alone"}
-        logLoss: {type: [number, "null"], format: double}
+        logLoss: {type: [number, "null"], format: double, description: null without joined scores and for `epsilon_greedy`}
         psi: {type: [number, "null"], format: double, description: "of the served scores against the reference; null before there is one, and with too few scores"}
         calibration:
           type: array

@@ -202,3 +202,39 @@ func TestMonitoringOfACluster(t *testing.T) {
 		}
 	}
 }
+
+// A model that has learned chooses other offers than before. That is no drift.
+func TestTheChosenOfferIsNoDrift(t *testing.T) {
+	n := fresh(t)
+	m := n.model("m", decision.LogisticRegression)
+	visits := func(offer string, at decision.Time) {
+		all := mixed(300)
+		for i := range all {
+			all[i].OfferID, all[i].CategoryID, all[i].ChannelID, all[i].ModelID, all[i].At = offer, offer, offer, m.ID, int64(at)
+		}
+		n.record(all...)
+	}
+	visits("old", now()-48*oneHour)
+	trained := n.train(m.ID).Model.LastTrainedAt
+	visits("new", trained+1)
+	n.Monitoring.MeasureDrifts(n.ctx, now())
+	if got := n.Machine.Monitor.Life(n.tenant, m.ID).Line(7, now()).Drifted; len(got) != 1 || got[0] != "channel.id" {
+		t.Errorf("%v have drifted, want the channel alone", got)
+	}
+}
+
+// Its scores are random numbers when it explores.
+func TestEpsilonGreedyHasNoLogLoss(t *testing.T) {
+	n := fresh(t)
+	for kind, want := range map[decision.ModelType]bool{decision.EpsilonGreedy: false, decision.LogisticRegression: true} {
+		m := n.model(string(kind), kind)
+		n.serve(m.ID, "", "c", "o", now())
+		o := outcome("accept", "c", "o")
+		o.ModelID = m.ID
+		n.record(o)
+		n.Monitoring.Scores.Replicate(n.ctx, now())
+		if r := n.monitoring(m.ID); r.Total.Joined != 1 || (r.Total.LogLoss != nil) != want || (r.Days[0].LogLoss != nil) != want {
+			t.Errorf("%s: got %+v, want a joined score, with a log-loss: %t", kind, r.Total, want)
+		}
+	}
+}

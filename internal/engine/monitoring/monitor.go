@@ -14,6 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/training"
+	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/monitor"
 )
@@ -47,6 +48,12 @@ func (s *Monitoring) Report(tenant, id string, days int, now decision.Time) (Rep
 	r := Report{ModelKey: m.Key, ModelType: m.ModelType, Report: life.Report(id, days, s.broken(mr, life, now), now)}
 	if p := policyOf(mr, now); p != nil {
 		r.Bandit = life.Bandit(p, now)
+	}
+	if m.ModelType == decision.EpsilonGreedy { // its scores are random numbers when it explores
+		r.Total.LogLoss = nil
+		for i := range r.Days {
+			r.Days[i].LogLoss = nil
+		}
 	}
 	return r, nil
 }
@@ -157,7 +164,8 @@ func (s *Monitoring) measureDrift(ctx context.Context, mr *machine.Model) error 
 	}
 	drifts := []monitor.Drift{}
 	for i := range report.Predictors {
-		if p := &report.Predictors[i]; p.PSI != nil {
+		// The model chooses the offers: that they shift is its work, not a drift.
+		if p := &report.Predictors[i]; p.PSI != nil && p.Field != learn.FieldOfferID && p.Field != learn.FieldOfferCategory {
 			drifts = append(drifts, monitor.Drift{Field: p.Field, Member: p.Member, PSI: *p.PSI})
 		}
 	}

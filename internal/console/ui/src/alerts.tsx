@@ -33,7 +33,9 @@ export function grouped(alerts: any[]): any[][] {
 }
 
 /** What the alerts of a group say, with the figures of its first model. Inputs that have moved are named together. */
-export function told(alerts: any[]): string {
+export function told(all: any[]): string {
+  // A collapse that needs a look puts the verdict in doubt.
+  const alerts = all.some((a) => a.rule === "bandit_collapsed") ? all.filter((a) => a.rule !== "bandit_converged") : all;
   const drifts = alerts.filter((a) => a.rule === "predictor_psi").sort((a, b) => b.value - a.value);
   const moved = [...new Set<string>(drifts.map((a) => field(a.field)))], others = alerts.filter((a) => a.rule !== "predictor_psi" && a.modelId === alerts[0].modelId).map((a) => plain[a.rule]?.(a) ?? a.message);
   if (moved.length) others.push(`${moved.length > 4 ? plural(moved.length, "input") : list(moved)} ${moved.length > 1 ? "look" : "looks"} different from what it was trained on`);

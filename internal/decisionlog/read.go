@@ -69,6 +69,22 @@ func find(paths []string) (files []string, err error) {
 	return slices.Compact(files), nil
 }
 
+// CheckOneTenant refuses a path whose files are in folders of different names. Only the folder
+// says whose a record is, and tenants may use the same ids.
+func CheckOneTenant(path string) error {
+	files, err := find([]string{path})
+	if err != nil {
+		return err
+	}
+	first := filepath.Dir(files[0])
+	for _, name := range files {
+		if dir := filepath.Dir(name); filepath.Base(dir) != filepath.Base(first) {
+			return fmt.Errorf("%s and %s seem to be of different tenants; name the folder of one tenant, or each folder that is to be read", first, dir)
+		}
+	}
+	return nil
+}
+
 func isLog(name string) bool {
 	return Format(strings.TrimPrefix(filepath.Ext(strings.TrimSuffix(name, endOpen)), ".")).Valid()
 }

@@ -170,6 +170,11 @@ type loader struct {
 // Load reads a log and returns the decisions with their rewards, in the order of
 // their time.
 func Load(ctx context.Context, paths []string, o Options) ([]evaluate.Decision, *Log, error) {
+	for _, path := range paths {
+		if err := decisionlog.CheckOneTenant(path); err != nil {
+			return nil, nil, err
+		}
+	}
 	o.Max = cmp.Or(o.Max, DefaultMax)
 	l := &loader{
 		options: o, seen: map[key]int{}, origins: map[string][]origin{}, families: map[string]string{},

@@ -221,3 +221,23 @@ func TestPolicySeesChannelAndCategory(t *testing.T) {
 		t.Errorf("got %v, want the offer with a category", got)
 	}
 }
+
+func TestTheTenantsOfANodeAreNotMixed(t *testing.T) {
+	root := t.TempDir()
+	for i, folder := range []string{"n1/acme", "n2/acme", "n3/acme", "n3/other"} {
+		folder = filepath.Join(root, folder)
+		if err := os.MkdirAll(folder, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Rename(write(t, choose(string(rune('a'+i)), i)), filepath.Join(folder, "log.ndjson")); err != nil {
+			t.Fatal(err)
+		}
+		all, _, err := Load(t.Context(), []string{root}, Options{})
+		if mixed := i == 3; mixed && (err == nil || !strings.Contains(err.Error(), folder)) || !mixed && len(all) != i+1 {
+			t.Errorf("with %s: got %d decisions, %v", folder, len(all), err)
+		}
+	}
+	if all, _, err := Load(t.Context(), []string{filepath.Join(root, "n3/acme"), filepath.Join(root, "n3/other")}, Options{}); len(all) != 2 {
+		t.Errorf("folders that are named: got %d decisions, %v, want 2", len(all), err)
+	}
+}

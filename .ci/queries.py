@@ -16,6 +16,7 @@ from lake import Node
 
 DOCS = pathlib.Path(__file__).resolve().parents[1] / "docs"
 DECISIONS = 20  # of each offer
+REPEATED = 5  # every fifth is ranked twice
 # An offer: how many accept it, the outcomes of those who do, and those of the others.
 OFFERS = {
     "silent": (2, ["accept"], []),
@@ -41,6 +42,9 @@ def play(node: Node) -> None:
         call(node, "PUT", f"algorithm-models/{model}/decision-log", {"enabled": True, "format": "parquet"})
         for n in range(DECISIONS):
             decision = {"decisionId": f"d{n}", "customerId": f"C{n}"}
+            if n % REPEATED == 0:  # a first try that nobody saw
+                call(node, "POST", f"algorithm-models/{model}/score-offer-set", decision | {"offers": [{"id": "second"}, {"id": offer}]})
+                time.sleep(0.002)  # the times of records are in milliseconds
             call(node, "POST", f"algorithm-models/{model}/score-offer-set", decision | {"offers": [{"id": offer}, {"id": "second"}]})
             for event in yes if n < accepts else no:
                 outcome, _, other = event.partition(" ")
@@ -77,12 +81,13 @@ def main() -> None:
     binary = str(pathlib.Path(sys.argv[1]).resolve())
     sent = [event.split()[0] for accepts, yes, no in OFFERS.values() for event in yes * accepts + no * (DECISIONS - accepts)]
     decisions = DECISIONS * len(OFFERS)
+    rankings = decisions + decisions // REPEATED
     with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
         node = Node(binary, pathlib.Path(folder), "--decision-log-file-age", "1s")
         try:
             play(node)
-            wait_for("data/decisions/demo/*.parquet", decisions + len(sent))
-            wait_for("lake/decisions/**/*.parquet", decisions)
+            wait_for("data/decisions/demo/*.parquet", rankings + len(sent))
+            wait_for("lake/decisions/**/*.parquet", rankings)
             wait_for("lake/interactions/**/*.parquet", len(sent))
             subprocess.run([binary, "outcomes", "export", "history.parquet", "--url", node.url, "--key", node.key], check=True, capture_output=True)
         finally:

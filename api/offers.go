@@ -10,6 +10,20 @@ type OfferFigures struct {
 	CIUpper     float64  `json:"ciUpper"`
 	// DesignEffect is by how much customers who return raise the variance of the rate; the interval has it.
 	DesignEffect float64 `json:"designEffect"`
+	// Doubts is nil where no outcome puts the rate in doubt.
+	Doubts *OfferDoubts `json:"doubts,omitempty"`
+}
+
+// OfferDoubts counts the outcomes that may make a rate wrong.
+type OfferDoubts struct {
+	// RepeatedPositives have no decision, and their customer had said yes to the offer before. They count,
+	// so the rate may be too high.
+	RepeatedPositives uint64 `json:"repeatedPositives"`
+	// UncountedPositives follow a yes of the same type to their decision, perhaps to another offer. The rate
+	// may be too low.
+	UncountedPositives uint64 `json:"uncountedPositives"`
+	// RepeatedImpressions seem to repeat one of their decision and offer. They count, so the rate may be too low.
+	RepeatedImpressions uint64 `json:"repeatedImpressions"`
 }
 
 // OfferDay has the figures of one day.

@@ -578,7 +578,7 @@ paths:
       summary: What customers answered to each offer, whatever model decided
       description: |
         The figures of the last days, up to today in UTC, and those of as many days before. A response is an outcome that says yes or no: a positive one, a negative one, or the
-        silence that models learn as a no. A decision has one response, its first. The rate is of the impressions or, where there are
+        silence that models learn as a no. A decision has one response, its first, and the yeses to other offers of its page that the customer saw and never answered before. The rate is of the impressions or, where there are
         fewer of them, of the responses: an impression without an answer is no yes. Intervals are Wilson's at 95 %, widened by `designEffect` where customers return.
 
         The totals also have the outcomes without an offer. A tenant has up to 65 536 offers (by category and channel) that are counted by themselves; those without an outcome for
@@ -6584,6 +6584,15 @@ components:
         ciLower: {type: number, format: double, description: "of the rate, Wilson's interval at 95 %; 0 to 1 without a rate"}
         ciUpper: {type: number, format: double}
         designEffect: {type: number, format: double, description: "by how much customers who return raise the variance of the rate, at least 1; the interval is that of so many times fewer outcomes"}
+        doubts: {$ref: "#/components/schemas/OfferDoubts"}
+    OfferDoubts:
+      type: object
+      description: Outcomes that may make the rate wrong; its interval does not allow for them. Absent where there are none.
+      required: [repeatedPositives, uncountedPositives, repeatedImpressions]
+      properties:
+        repeatedPositives: {type: integer, format: int64, description: "positives without a `decisionId` whose customer had said yes to the offer before; they count, so the rate may be too high"}
+        uncountedPositives: {type: integer, format: int64, description: "yeses after one of the same type to their decision, perhaps to another offer of a page; the rate may be too low"}
+        repeatedImpressions: {type: integer, format: int64, description: "impressions that seem to repeat one of their decision and offer; they count, so the rate may be too low"}
     OfferDay:
       type: object
       required: [date, impressions, responses, positives, rate, ciLower, ciUpper]

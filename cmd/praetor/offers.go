@@ -28,6 +28,10 @@ func (c *offersCommand) Run(ctx limited, env *environment, engine *client.Client
 	}
 	fmt.Fprintf(env.out, "%s to %s: %d positives of %d responses and %d impressions, a rate of %s (%d days before: %s)\n\n",
 		r.From, r.To, r.Total.Positives, r.Total.Responses, r.Total.Impressions, figure(r.Total.Rate), c.Days, figure(r.Previous.Rate))
+	if d := r.Total.Doubts; d != nil {
+		fmt.Fprintf(env.out, "warning: %d positives without a decisionId may count twice, %d positives are not counted, %d impressions seem repeated\n\n",
+			d.RepeatedPositives, d.UncountedPositives, d.RepeatedImpressions)
+	}
 	var rows [][]string
 	for _, o := range r.Data {
 		rows = append(rows, []string{

@@ -13,9 +13,12 @@ import (
 // that it keeps, the newest day, its names (id and name, by id), and its series in their
 // order: offer, category, channel, and the days, each as the distance to the one before
 // and its counts. In groupedVersion the grouped days follow the days of each series: the
-// date, a bit for each group that has outcomes, and the counts of these. It is written only
-// where there are groups, so that older builds read the store below Level.
+// date, a bit for each group that has outcomes, the counts of these, and with hasDoubts the doubts.
+// It is written only where there are groups, so that older builds read the store below Level.
 const version, groupedVersion = 1, 2
+
+// hasDoubts is the bit after those of the groups.
+const hasDoubts = 1 << groupCount
 
 // The encoded sizes of the smallest of each.
 const (
@@ -98,11 +101,17 @@ func (s *series) appendGroups(b []byte) []byte {
 				used |= 1 << group
 			}
 		}
+		if d.doubts != (doubts{}) {
+			used |= hasDoubts
+		}
 		b = wire.AppendUvarint(wire.AppendVarint(b, int64(d.date)), used)
 		for _, c := range &d.by {
 			if c != (Counts{}) {
 				b = c.append(b)
 			}
+		}
+		if used&hasDoubts != 0 {
+			b = d.doubts.append(b)
 		}
 	}
 	return b
@@ -182,6 +191,9 @@ func (t *tenant) readGroups(r *wire.Reader, one *series) {
 			if used&(1<<group) != 0 {
 				d.by[group] = readCounts(r)
 			}
+		}
+		if used&hasDoubts != 0 {
+			d.doubts = readDoubts(r)
 		}
 		one.grouped = append(one.grouped, d)
 		t.sum += d.sum(one.hash)

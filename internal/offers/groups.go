@@ -29,9 +29,10 @@ const (
 
 // groupedDay has a day of a series by group of customers.
 type groupedDay struct {
-	date decision.Date
-	era  uint64 // see Store
-	by   [groupCount]Counts
+	date   decision.Date
+	doubts doubts // of all groups
+	era    uint64 // see Store
+	by     [groupCount]Counts
 }
 
 // groupOf returns the group of an outcome's customer. An anonymous decision is a customer of its own.
@@ -49,31 +50,31 @@ func (s *series) groupedFrom(date decision.Date) (n int, found bool) {
 }
 
 // addToGroup counts in a group, on a day of a series that nobody else reads.
-func (s *Store) addToGroup(t *tenant, one *series, date decision.Date, group int, c Counts) {
+func (s *Store) addToGroup(t *tenant, one *series, date decision.Date, e entry) {
 	n, found := one.groupedFrom(date)
 	if !found {
 		one.grouped = slices.Insert(one.grouped, n, &groupedDay{date: date, era: s.era})
 		t.sum += one.grouped[n].sum(one.hash)
 		t.grouped++
 	}
-	counts := one.grouped[n].by[group]
-	counts.add(c)
-	s.setGroup(t, one, n, group, counts)
+	counts := one.grouped[n].by[e.group]
+	counts.add(e.Counts)
+	s.setGroup(t, one, n, e.group, counts, one.grouped[n].doubts.plus(e.doubts))
 	if t.grouped > s.maxGrouped {
 		s.dropOldGroups(t)
 	}
 }
 
-// setGroup sets the counts of a group on the n-th grouped day of a series that nobody else reads.
-func (s *Store) setGroup(t *tenant, one *series, n, group int, c Counts) {
+// setGroup sets the counts of a group, and the doubts, on the n-th grouped day of a series that nobody else reads.
+func (s *Store) setGroup(t *tenant, one *series, n, group int, c Counts, doubts doubts) {
 	d := one.grouped[n]
 	if d.era != s.era {
 		own := *d
 		d, own.era, one.grouped[n] = &own, s.era, &own
 	}
-	t.sum -= d.mix(one.hash, group)
-	d.by[group] = c
-	t.sum += d.mix(one.hash, group)
+	t.sum -= d.mix(one.hash, group) + d.mixDoubts(one.hash)
+	d.by[group], d.doubts = c, doubts
+	t.sum += d.mix(one.hash, group) + d.mixDoubts(one.hash)
 }
 
 // dropOldGroups drops the groups of the oldest days, until an eighth of the room is free.
@@ -114,7 +115,7 @@ func (d *groupedDay) sum(place uint64) (sum uint64) {
 	for group := range d.by {
 		sum += d.mix(place, group)
 	}
-	return sum
+	return sum + d.mixDoubts(place)
 }
 
 // mix is a group's part in the digest.

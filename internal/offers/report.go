@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
 )
@@ -22,6 +23,8 @@ type Figures struct {
 	CIUpper float64  `json:"ciUpper"`
 	// DesignEffect is above 1 where customers return and their answers are alike.
 	DesignEffect float64 `json:"designEffect"`
+	// Doubts is nil where no outcome puts the rate in doubt.
+	Doubts *api.OfferDoubts `json:"doubts,omitempty"`
 }
 
 func (f *Figures) add(c Counts) {
@@ -194,9 +197,12 @@ func (r *Report) finish(all []*series, now, previous *Figures, days []groups) {
 			case d.date > r.To:
 			case d.date < r.From:
 				ofPrevious.add(d)
+				previous.doubt(d.doubts)
 			default:
+				now.doubt(d.doubts)
 				if ofNow.add(d); days != nil {
 					days[r.To-d.date].add(d)
+					r.Days[r.To-d.date].doubt(d.doubts)
 				}
 			}
 		}

@@ -3,9 +3,9 @@
 // and they are the log's.
 //
 // A response is an outcome that says yes or no: a positive or a negative one, or the
-// silence that models learn as a no. A decision has one response, its first. Outcomes
-// without an offer are counted too, and so are those of offers beyond MaxSeries: in the
-// totals alone.
+// silence that models learn as a no. A decision has one response, its first, and from
+// Level on the yeses to further offers of its page (doubts.go). Outcomes without an offer are
+// counted too, and so are those of offers beyond MaxSeries: in the totals alone.
 //
 // The same outcomes are counted by groups of customers, for the intervals of the rates (groups.go).
 //
@@ -118,22 +118,42 @@ func countsOf(o *decision.Outcome, impression bool) (c Counts) {
 	return c
 }
 
+// entry is what one outcome adds to its day.
+type entry struct {
+	Counts
+	group int
+	// These count only on a day with groups, so from Level on.
+	furtherYes bool
+	doubts     doubts
+}
+
+func entryOf(o *decision.Outcome, impression bool) entry {
+	return entry{countsOf(o, impression), groupOf(o), furtherYes(o), doubtsOf(o, impression)}
+}
+
+// grouped returns the counts on a day with groups.
+func (e entry) grouped() Counts {
+	if e.furtherYes {
+		e.Responses, e.Positives = 1, 1
+	}
+	return e.Counts
+}
+
 // Record counts an outcome on its own day; now is the time of the log. One of a day that
 // is not stored any more is dropped.
 func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, now decision.Time, level uint8) {
-	c := countsOf(o, impression)
-	if c == (Counts{}) {
+	e := entryOf(o, impression)
+	if level < Level {
+		e = entry{Counts: e.Counts, group: noGroup}
+	}
+	if e.Counts = e.grouped(); e.Counts == (Counts{}) && e.doubts == (doubts{}) {
 		return
 	}
 	at := place{}
 	if o.OfferID != "" {
 		at = place{o.OfferID, o.CategoryID, o.ChannelID}
 	}
-	group := noGroup
-	if level >= Level {
-		group = groupOf(o)
-	}
-	s.count(tenantID, at, decision.DateOf(decision.Time(o.At)), group, c, now)
+	s.count(tenantID, at, decision.DateOf(decision.Time(o.At)), e, now)
 }
 
 // Answer counts one answer to a variant of a trial, in a store of trials.
@@ -142,15 +162,15 @@ func (s *Store) Answer(tenantID, trial, variant string, positive bool, at, now d
 	if positive {
 		c.Positives = 1
 	}
-	s.count(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), noGroup, c, now)
+	s.count(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), entry{Counts: c, group: noGroup}, now)
 }
 
 // Unanswer takes back that an answer that was not positive counted.
 func (s *Store) Unanswer(tenantID, trial, variant string, at decision.Time) {
-	s.uncount(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), noGroup, Counts{Responses: 1})
+	s.uncount(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), entry{Counts: Counts{Responses: 1}, group: noGroup})
 }
 
-func (s *Store) count(tenantID string, at place, date decision.Date, group int, c Counts, now decision.Time) {
+func (s *Store) count(tenantID string, at place, date decision.Date, e entry, now decision.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.tenants[tenantID]
@@ -165,8 +185,8 @@ func (s *Store) count(tenantID string, at place, date decision.Date, group int, 
 	if date < t.first || date > t.today+1 {
 		return
 	}
-	if one := s.add(t, at, date, c); group != noGroup {
-		s.addToGroup(t, one, date, group, c)
+	if one := s.add(t, at, date, e.Counts); e.group != noGroup {
+		s.addToGroup(t, one, date, e)
 	}
 	if t.days > s.maxDays {
 		s.forget(t, t.cut(s.maxDays*7/8))
@@ -217,10 +237,10 @@ func (s *Store) Undo(tenantID string, o *decision.Outcome, impression bool) {
 	if o.OfferID != "" {
 		at = place{o.OfferID, o.CategoryID, o.ChannelID}
 	}
-	s.uncount(tenantID, at, decision.DateOf(decision.Time(o.At)), groupOf(o), countsOf(o, impression))
+	s.uncount(tenantID, at, decision.DateOf(decision.Time(o.At)), entryOf(o, impression))
 }
 
-func (s *Store) uncount(tenantID string, at place, date decision.Date, group int, c Counts) {
+func (s *Store) uncount(tenantID string, at place, date decision.Date, e entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.tenants[tenantID]
@@ -236,15 +256,16 @@ func (s *Store) uncount(tenantID string, at place, date decision.Date, group int
 	if !found {
 		return
 	}
+	if n, found := one.groupedFrom(date); found && e.group != noGroup {
+		e.Counts = e.grouped()
+		counts := one.grouped[n].by[e.group]
+		counts.take(e.Counts)
+		s.setGroup(t, one, n, e.group, counts, one.grouped[n].doubts.minus(e.doubts))
+	}
 	d := &one.days[n]
 	t.sum -= d.mix(one.hash)
-	d.take(c)
+	d.take(e.Counts)
 	t.sum += d.mix(one.hash)
-	if n, found := one.groupedFrom(date); found && group != noGroup {
-		counts := one.grouped[n].by[group]
-		counts.take(c)
-		s.setGroup(t, one, n, group, counts)
-	}
 }
 
 // makeRoom moves the eighth of the series whose last outcomes are the oldest to that of
@@ -413,11 +434,15 @@ func (p place) hash() uint64 {
 	return h
 }
 
-// mix is the day's part in the digest: the finalizer of splitmix64 (Steele, Lea, Flood
-// 2014) over all that it has.
+// mix is the day's part in the digest.
 func (d *day) mix(place uint64) uint64 {
-	h := place ^ uint64(d.date)*0x9e3779b97f4a7c15
-	for _, n := range [...]uint32{d.Impressions, d.Responses, d.Positives} {
+	return mix(place, d.date, d.Impressions, d.Responses, d.Positives)
+}
+
+// mix is the finalizer of splitmix64 (Steele, Lea, Flood 2014) over all its arguments.
+func mix(place uint64, date decision.Date, counts ...uint32) uint64 {
+	h := place ^ uint64(date)*0x9e3779b97f4a7c15
+	for _, n := range counts {
 		h = (h ^ uint64(n)) * 0xbf58476d1ce4e5b9
 		h ^= h >> 27
 	}

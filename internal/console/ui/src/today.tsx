@@ -10,7 +10,8 @@ import { average, change, contacts, differ, interval, share, together, type Coun
 import { stopped, worst } from "./models";
 import { conclusion, ends, finding, mostResults } from "./verdict";
 
-interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number }
+interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number; doubts?: Doubts }
+interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
 interface Offer extends Figures { offerId: string; name: string; categoryId: string; previous: Figures }
 interface Offers {
   total: Figures; previous: Figures; days: (Figures & { date: string })[]; // newest first
@@ -143,6 +144,10 @@ function moved(o: Offer, all: Offers) {
 }
 
 function remark(o: Offer, all: Offers, mean: number): string {
+  // Doubts matter where they could move the rate out of its range.
+  const d = o.doubts, n = contacts(o);
+  if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";
+  if (d && (o.positives + d.uncountedPositives) / (n - d.repeatedImpressions) > o.ciUpper) return "may be too low: impressions or yeses repeat";
   const is = tone(o, all, mean), part = contacts(o) / contacts(all.total), fair = 1 / all.pagination.total;
   if (is === "more" && part < fair / 2) return "accepted more, shown seldom";
   if (is === "less" && part > fair * 1.5) return "accepted less, shown often";

@@ -1,0 +1,68 @@
+package engine
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/praetor-engine/praetor/api"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/offers"
+)
+
+// 100 customers see offer b, and 20 take it. Its rate is 0.2, or its doubts say by how much it is not.
+func TestTheRateOfAnOfferIsTrueOrInDoubt(t *testing.T) {
+	page := func(s shop) {
+		ids := s.visits(100)
+		s.report(ids, "impression", "a", "b")
+		s.report(ids[:10], "click", "a")
+		s.report(ids[10:15], "dismiss", "a")
+		s.report(ids[:20], "click", "b")
+		s.report(ids[:20], "convert", "b")
+	}
+	for _, c := range []struct {
+		name   string
+		play   func(shop)
+		rate   float64
+		doubts api.OfferDoubts
+	}{
+		{"on a page", page, 0.2, api.OfferDoubts{}},
+		{"on a page, and customers return", func(s shop) {
+			for range 2 {
+				ids := s.visits(100)
+				s.report(ids[:10], "accept", "a")
+				s.report(ids, "impression", "b")
+				s.report(ids[:20], "accept", "b")
+			}
+		}, 0.15, api.OfferDoubts{UncountedPositives: 10}},
+		{"impressions are repeated", func(s shop) {
+			ids := s.visits(100)
+			s.report(ids, "impression", "b", "b")
+			s.report(ids[:20], "accept", "b")
+		}, 0.1, api.OfferDoubts{RepeatedImpressions: 100}},
+		{"without decisions", func(s shop) {
+			var all []machine.OutcomeInput
+			for kind, count := range map[string]int{"impression": 100, "click": 20, "convert": 20} {
+				for i := range count {
+					all = append(all, machine.OutcomeInput{Outcome: decision.Outcome{CustomerID: fmt.Sprint("c", i), OfferID: "b", Type: kind}})
+				}
+			}
+			s.record(all...)
+		}, 0.4, api.OfferDoubts{RepeatedPositives: 20}},
+	} {
+		s := newShop(fresh(t, quick))
+		c.play(s)
+		r, err := s.Monitoring.Offers(s.tenant, offers.Query{Days: 7, Order: offers.ByName}, core.Page{Limit: 10}, now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		b, doubts := r.Items[len(r.Items)-1], api.OfferDoubts{}
+		if b.Doubts != nil {
+			doubts = *b.Doubts
+		}
+		if *b.Rate != c.rate || doubts != c.doubts || (r.Report.Total.Doubts != nil) != (c.doubts != api.OfferDoubts{}) {
+			t.Errorf("%s: got a rate of %v with %+v, want %v with %+v", c.name, *b.Rate, doubts, c.rate, c.doubts)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package offers
+
+import (
+	"slices"
+
+	"github.com/praetor-engine/praetor/api"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/wire"
+)
+
+// Nothing remembers which offers of a decision had which outcomes. What the customer had done with the
+// offer (Outcome.Before) often shows it. Where it does not, the outcome is counted as a doubt.
+
+// furtherYes reports whether the outcome is certainly a yes to another offer of a page than the one that was
+// answered first: the customer saw this offer and has never answered it.
+func furtherYes(o *decision.Outcome) bool {
+	return o.Class == decision.Positive && o.Answered() && !follows(o, decision.NoResponse) &&
+		o.Before.Impressions > 0 && o.Before.Positives == 0 && o.Before.Negatives == 0
+}
+
+func follows(o *decision.Outcome, outcomeType string) bool {
+	return slices.ContainsFunc(o.Earlier, func(k decision.OutcomeKind) bool { return k.Type == outcomeType })
+}
+
+// doubts are api.OfferDoubts of one day.
+type doubts struct{ repeatedPositives, uncountedPositives, repeatedImpressions uint32 }
+
+func doubtsOf(o *decision.Outcome, impression bool) (d doubts) {
+	positive, again := o.Class == decision.Positive, follows(o, o.Type)
+	if positive && o.DecisionID == "" && o.Before.Positives > 0 {
+		d.repeatedPositives = 1
+	}
+	if positive && again && !furtherYes(o) {
+		d.uncountedPositives = 1
+	}
+	if impression && again && o.Before.Impressions > 0 {
+		if at, known := o.DecidedAt(); known && o.Before.LastContactAt >= int64(at) {
+			d.repeatedImpressions = 1
+		}
+	}
+	return d
+}
+
+func (d doubts) plus(o doubts) doubts {
+	return doubts{d.repeatedPositives + o.repeatedPositives, d.uncountedPositives + o.uncountedPositives, d.repeatedImpressions + o.repeatedImpressions}
+}
+
+// minus takes away what there is of o.
+func (d doubts) minus(o doubts) doubts {
+	d.repeatedPositives -= min(d.repeatedPositives, o.repeatedPositives)
+	d.uncountedPositives -= min(d.uncountedPositives, o.uncountedPositives)
+	d.repeatedImpressions -= min(d.repeatedImpressions, o.repeatedImpressions)
+	return d
+}
+
+func (d doubts) append(b []byte) []byte {
+	for _, n := range [...]uint32{d.repeatedPositives, d.uncountedPositives, d.repeatedImpressions} {
+		b = wire.AppendUvarint(b, uint64(n))
+	}
+	return b
+}
+
+func readDoubts(r *wire.Reader) doubts {
+	return doubts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint())}
+}
+
+// mixDoubts is the part of a day's doubts in the digest.
+func (d *groupedDay) mixDoubts(place uint64) uint64 {
+	if d.doubts == (doubts{}) {
+		return 0
+	}
+	return mix(^place, d.date, d.doubts.repeatedPositives, d.doubts.uncountedPositives, d.doubts.repeatedImpressions)
+}
+
+func (f *Figures) doubt(d doubts) {
+	if d == (doubts{}) {
+		return
+	}
+	if f.Doubts == nil {
+		f.Doubts = &api.OfferDoubts{}
+	}
+	f.Doubts.RepeatedPositives += uint64(d.repeatedPositives)
+	f.Doubts.UncountedPositives += uint64(d.uncountedPositives)
+	f.Doubts.RepeatedImpressions += uint64(d.repeatedImpressions)
+}

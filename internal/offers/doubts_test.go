@@ -1,0 +1,44 @@
+package offers
+
+import (
+	"bytes"
+	"reflect"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+)
+
+func TestDoubtsAndFurtherYesesAreReplicatedState(t *testing.T) {
+	click := []decision.OutcomeKind{{Type: "click", Class: decision.Positive}}
+	yes := func(id string, earlier []decision.OutcomeKind, before decision.Summary) *decision.Outcome {
+		o := outcome("a", "", "", "click", decision.Positive, start)
+		o.CustomerID, o.DecisionID, o.Earlier, o.Before = "c", id, earlier, before
+		return o
+	}
+	more := []*decision.Outcome{yes("d", click, decision.Summary{Impressions: 1}), yes("d", click, decision.Summary{Positives: 1})}
+	for _, level := range []uint8{Level - 1, Level} {
+		s := New()
+		s.Record("t", yes("d", nil, decision.Summary{}), false, start, level)
+		before := s.Digest(nil)
+		for _, o := range more {
+			s.Record("t", o, false, start, level)
+		}
+		if changed := !bytes.Equal(s.Digest(nil), before); changed != (level == Level) {
+			t.Errorf("level %d: the state changed: %t", level, changed)
+		}
+		restored, err := Restore(string(s.Capture().Append(nil)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, want := restored.Report("t", Query{Days: 1}, start).Total, s.Report("t", Query{Days: 1}, start).Total
+		if !reflect.DeepEqual(got, want) || !bytes.Equal(restored.Digest(nil), s.Digest(nil)) {
+			t.Errorf("level %d: restored %+v, want %+v and the same digest", level, got, want)
+		}
+		for _, o := range more {
+			s.Undo("t", o, false)
+		}
+		if !bytes.Equal(s.Digest(nil), before) {
+			t.Errorf("level %d: an undo does not bring the state back", level)
+		}
+	}
+}

@@ -61,13 +61,13 @@ func (v *view) appendAll(b []byte, window decision.Time, node uint32) []byte {
 		readValue(&v.body, &row[i])
 	}
 	b = command.AppendRow(b, row)
-	n := v.body.Count(refSize + 4)
+	n := v.body.Count(entrySize)
 	b = wire.AppendUvarint(b, uint64(n))
 	for range n {
 		offer := v.part()
-		bits := uint32(v.body.Byte()) | uint32(v.body.Byte())<<8 | uint32(v.body.Byte())<<16 | uint32(v.body.Byte())<<24
+		state := readState(&v.body)
 		b = wire.AppendString(wire.AppendString(b, offer.String()), offer.String())
-		b = command.AppendRow(wire.AppendFloat(b, float64(math.Float32frombits(bits))), command.ReadRow(&offer, nil))
+		b = command.AppendRow(wire.AppendFloat(b, float64(state)), command.ReadRow(&offer, nil))
 	}
 	return b
 }

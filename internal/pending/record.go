@@ -22,7 +22,7 @@ import (
 //	names     ref       of the features: count, then each name and its kind
 //	values    of the features, in their order, see appendValue
 //	offers    uvarint, then for each a ref (id, category, attributes) and its
-//	          propensity (4 bytes, see offerState)
+//	          propensity (4 bytes, see packedState)
 //
 // A ref is the place of the part in the chunk, 3 bytes, little endian.
 const (
@@ -234,9 +234,9 @@ func (v *view) match(offerID string, node uint32) (m Match, ok bool) {
 		readValue(&v.body, &row[i])
 	}
 	m.Row = row.Clone()
-	for i := range v.body.Count(refSize + 4) {
+	for i := range v.body.Count(entrySize) {
 		offer := v.part()
-		bits := uint32(v.body.Byte()) | uint32(v.body.Byte())<<8 | uint32(v.body.Byte())<<16 | uint32(v.body.Byte())<<24
+		state := readState(&v.body)
 		id, category := offer.String(), offer.String()
 		if i == counted {
 			attributes := offer
@@ -245,7 +245,7 @@ func (v *view) match(offerID string, node uint32) (m Match, ok bool) {
 			}
 		}
 		if !ok && (offerID == "" || id == offerID) {
-			m.OfferID, m.Propensity = strings.Clone(id), float64(stateOf(bits).propensity)
+			m.OfferID, m.Propensity = strings.Clone(id), float64(state.unpack().propensity)
 			m.CategoryID = strings.Clone(category)
 			m.Offer = command.ReadRow(&offer, nil).Clone()
 			ok = offer.Err() == nil

@@ -16,33 +16,55 @@ import (
 // LevelShown is the level of the log from which impressions say which offer gets the silence.
 const LevelShown = 10
 
-// entrySize is the size of an offer in a decision: its reference and its propensity.
+// entrySize is the size of an offer in a decision: its reference and its state.
 const entrySize = refSize + 4
 
-// offerState is what a decision stores of an offer, in one float32: the propensity, plus 2 if the
-// silence counted provisionally for this offer, negative if it was shown. So the state goes through
-// files and moves as any propensity does.
+// offerState is what a decision stores of an offer.
 type offerState struct {
-	propensity     float32
-	shown, counted bool
+	propensity float32 // 0 to 1
+	shown      bool    // it had an impression
+	counted    bool    // the silence counted provisionally for it
 }
 
-func stateOf(bits uint32) offerState {
-	s := offerState{propensity: math.Float32frombits(bits &^ (1 << 31)), shown: bits>>31 == 1}
-	if s.counted = s.propensity >= 2; s.counted {
-		s.propensity -= 2
+// packedState is an offerState in the 4 bytes of a propensity p:
+//
+//	            not counted   counted
+//	not shown   p             p + 2
+//	shown       −p            −(p + 2)
+//
+// A plain propensity is a state without flags, and every state is a finite number. So files and
+// moves, also those of older builds, carry it as a propensity. Bits would not do: the two that
+// p leaves free can make it infinite.
+type packedState float32
+
+const countedOffset = 2 // above every propensity
+
+func (s offerState) pack() packedState {
+	p := packedState(s.propensity)
+	if s.counted {
+		p += countedOffset
+	}
+	if s.shown {
+		p = -p // also of 0
+	}
+	return p
+}
+
+func (p packedState) unpack() offerState {
+	s := offerState{propensity: float32(math.Abs(float64(p))), shown: math.Signbit(float64(p))}
+	if s.counted = s.propensity >= countedOffset; s.counted {
+		s.propensity -= countedOffset
 	}
 	return s
 }
 
-func (s offerState) bits() uint32 {
-	if s.counted {
-		s.propensity += 2
-	}
-	if s.shown {
-		s.propensity = -s.propensity
-	}
-	return math.Float32bits(s.propensity)
+func readState(r *wire.Reader) packedState {
+	bytes := [...]byte{r.Byte(), r.Byte(), r.Byte(), r.Byte()}
+	return stateAt(bytes[:])
+}
+
+func stateAt(b []byte) packedState {
+	return packedState(math.Float32frombits(binary.LittleEndian.Uint32(b)))
 }
 
 // ranking is the offers of a decision as they lie in its chunk.
@@ -50,12 +72,10 @@ type ranking []byte
 
 func (r ranking) len() int { return len(r) / entrySize }
 
-func (r ranking) state(i int) offerState {
-	return stateOf(binary.LittleEndian.Uint32(r[i*entrySize+refSize:]))
-}
+func (r ranking) state(i int) offerState { return stateAt(r[i*entrySize+refSize:]).unpack() }
 
 func (r ranking) set(i int, s offerState) {
-	binary.LittleEndian.PutUint32(r[i*entrySize+refSize:], s.bits())
+	binary.LittleEndian.PutUint32(r[i*entrySize+refSize:], math.Float32bits(float32(s.pack())))
 }
 
 // counted returns the rank of the offer for which the silence counted, if it did.

@@ -173,6 +173,9 @@ func (v view) inheritSilence(old view) {
 		return
 	}
 	was, is := old.ranking(), v.ranking()
+	if was.len() == 0 { // a damaged file
+		return
+	}
 	if rank := v.rankOf(is, old.offerID(was, was.counted())); rank >= 0 {
 		_, from, _ := v.chunk.head(v.place)
 		v.chunk.data[from] |= flagCounted

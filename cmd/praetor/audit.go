@@ -1,9 +1,8 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"os"
+	"io"
 
 	"github.com/praetor-engine/praetor/client"
 )
@@ -91,9 +90,5 @@ func (c *auditExport) Run(ctx limited, env *environment, engine *client.Client) 
 	if c.Output == "" {
 		return engine.Audit.Export(ctx, c.Format, env.out)
 	}
-	f, err := os.Create(c.Output)
-	if err != nil {
-		return err
-	}
-	return errors.Join(engine.Audit.Export(ctx, c.Format, f), f.Close())
+	return replaceFile(c.Output, func(w io.Writer) error { return engine.Audit.Export(ctx, c.Format, w) })
 }

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
-
 	"github.com/praetor-engine/praetor/client"
 )
 
@@ -16,7 +14,7 @@ type customersErase struct {
 }
 
 func (c *customersErase) Run(ctx limited, env *environment, engine *client.Client) error {
-	if err := engine.EraseCustomer(ctx, c.ID, client.IdempotencyKey(rand.Text())); err != nil {
+	if err := engine.EraseCustomer(ctx, c.ID); err != nil {
 		return err
 	}
 	return printDone(env, c.JSON, "erased", "customer", c.ID)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
 	"maps"
 	"math"
 	"slices"
@@ -43,7 +42,7 @@ func (c *experimentsCreate) Run(ctx limited, env *environment, engine *client.Cl
 		rest -= c.Challenger[name]
 	}
 	f.TrafficSplit = &api.TrafficSplit{ChampionPct: math.Round(rest*100) / 100}
-	x, err := engine.Experiments.Create(ctx, f, client.IdempotencyKey(rand.Text()))
+	x, err := engine.Experiments.Create(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -52,7 +51,7 @@ func (c *experimentsCreate) Run(ctx limited, env *environment, engine *client.Cl
 
 // to brings the experiment to a status and shows it.
 func (c *experimentArgument) to(ctx limited, env *environment, engine *client.Client, x *api.Experiment, status string) error {
-	changed, err := engine.Experiments.Update(ctx, x.ID, api.ExperimentFields{Status: &status}, client.IdempotencyKey(rand.Text()))
+	changed, err := engine.Experiments.Update(ctx, x.ID, api.ExperimentFields{Status: &status})
 	if err != nil {
 		return err
 	}

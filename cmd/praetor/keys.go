@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/rand"
 	"fmt"
 	"slices"
 	"strings"
@@ -60,7 +59,7 @@ func (c *keysCreate) Run(ctx limited, env *environment, engine *client.Client) e
 		}
 		wanted.ExpiresAt = time.Now().UTC().Add(c.ExpiresIn).Truncate(time.Second)
 	}
-	key, err := engine.Keys.Create(ctx, wanted, client.IdempotencyKey(rand.Text()))
+	key, err := engine.Keys.Create(ctx, wanted)
 	if err != nil {
 		return err
 	}
@@ -85,7 +84,7 @@ type keysRevoke struct {
 }
 
 func (c *keysRevoke) Run(ctx limited, env *environment, engine *client.Client) error {
-	if err := engine.Keys.Revoke(ctx, c.ID, client.IdempotencyKey(rand.Text())); err != nil {
+	if err := engine.Keys.Revoke(ctx, c.ID); err != nil {
 		return err
 	}
 	return printDone(env, c.JSON, "revoked", "key", c.ID)

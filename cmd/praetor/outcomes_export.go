@@ -1,11 +1,10 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"strings"
 
 	"github.com/praetor-engine/praetor/api"
@@ -25,19 +24,16 @@ func (c *outcomesExport) Run(ctx context.Context, env *environment) error {
 		return err
 	}
 	defer engine.Close()
-	file, err := os.Create(c.File)
+	var n int
+	err = replaceFile(c.File, func(w io.Writer) (err error) {
+		out := historyfile.NewWriter(w, strings.HasSuffix(c.File, ".parquet"))
+		n, err = c.copy(ctx, engine, out)
+		return errors.Join(err, out.Close())
+	})
 	if err != nil {
-		return err
-	}
-	buffer := bufio.NewWriter(file)
-	out := historyfile.NewWriter(buffer, strings.HasSuffix(c.File, ".parquet"))
-	n, err := c.copy(ctx, engine, out)
-	if err = errors.Join(err, out.Close(), buffer.Flush(), file.Close()); err != nil {
-		_ = os.Remove(c.File) // a part looks like the whole
 		return fmt.Errorf("after %d outcomes: %w", n, err)
 	}
-	_, err = fmt.Fprintf(env.out, "wrote %d outcomes to %s\n", n, c.File)
-	return err
+	return c.print(env, map[string]any{"outcomes": n, "file": c.File}, "wrote %d outcomes to %s\n", n, c.File)
 }
 
 // copy writes all pages and returns how many outcomes they had.

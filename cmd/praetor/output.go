@@ -1,10 +1,13 @@
 package main
 
 import (
+	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
+	"os"
 	"strings"
 	"text/tabwriter"
 
@@ -17,6 +20,27 @@ func printJSON(w io.Writer, v any) error {
 	encoder.SetIndent("", "  ")
 	encoder.SetEscapeHTML(false)
 	return encoder.Encode(v)
+}
+
+// replaceFile writes a file whole or not at all: a part looks like the whole, and an older file of
+// that name may be the only copy. A device, a pipe or a link is written as it is.
+func replaceFile(path string, write func(io.Writer) error) error {
+	part := path + ".part"
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+		part = path
+	}
+	f, err := os.Create(part)
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriter(f)
+	switch err = errors.Join(write(w), w.Flush(), f.Close()); {
+	case part == path:
+		return err
+	case err != nil:
+		return errors.Join(err, os.Remove(part))
+	}
+	return os.Rename(part, path)
 }
 
 // print writes the result of a command: as JSON where that is asked for, else the text.

@@ -1,0 +1,27 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestAFailedExportKeepsTheOlderFile(t *testing.T) {
+	_, url, key := runningEngine(t)
+	for _, export := range []string{"outcomes export ", "audit export -o "} {
+		dir := t.TempDir()
+		file := filepath.Join(dir, "all.ndjson")
+		if err := os.WriteFile(file, []byte("yesterday"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, with := range []string{"prk_wrong", key} {
+			code, _, errs := command(t, export+file+" --url "+url+" --key "+with)
+			got, err := os.ReadFile(file)
+			files, _ := os.ReadDir(dir)
+			if fails := with != key; err != nil || (code != 0) != fails || strings.Contains(string(got), "yesterday") != fails || len(files) != 1 {
+				t.Errorf("%s: got exit code %d, %q, the file %q, %v and %d files", export, code, errs, got, err, len(files))
+			}
+		}
+	}
+}

@@ -64,7 +64,7 @@ func (s *session) playFile(ctx context.Context, o CSV) error {
 }
 
 // bankColumns identify the UCI bank marketing data (Moro, Cortez, Rita 2014), the
-// the full and the additional file.
+// full and the additional file.
 var bankColumns = []string{"age", "job", "marital", "education", "housing", "loan", "contact", "campaign", "pdays", "previous", "poutcome"}
 
 // bankLeak is the column of the bank data that no model may see: the length of

@@ -8,7 +8,7 @@ import (
 )
 
 // levelLate is the level of the log from which late answers are counted.
-const levelLate = 10
+const levelLate = 11
 
 // Unjoined is an outcome whose decision was not found.
 type Unjoined struct {

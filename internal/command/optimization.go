@@ -16,11 +16,11 @@ const LevelPeriods = 8
 const LevelOverlaps = 9
 
 // LevelEraseVisitor is the level from which the erasure of a customer removes the visitor with its id.
-const LevelEraseVisitor = 10
+const LevelEraseVisitor = 11
 
 // ForgetVisitors frees what an optimization remembers of its visitors.
 type ForgetVisitors struct {
-	ID string `json:"id" since:"10"` // of the optimization
+	ID string `json:"id" since:"11"` // of the optimization
 }
 
 // UpdateOptimization changes the given fields of an optimization.

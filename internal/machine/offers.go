@@ -51,7 +51,7 @@ func (m *Machine) countLate(ctx *entryContext, t *tenantRuntime, o *decision.Out
 func (m *Machine) uncount(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) {
 	silence, answers := o.Silence(), catalogue.Labels(o)
 	if answers {
-		m.Offers.Undo(t.ID, &silence, false)
+		m.Offers.Undo(t.ID, &silence, false, m.Catalogue.Settings().Level)
 		m.Catalogue.EachTrial(t.ID, &silence, func(experimentID, variant string) {
 			m.Trials.Unanswer(t.ID, experimentID, variant, decision.Time(silence.At))
 		})

@@ -39,7 +39,7 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 	more := ctx.batch.UndoImport(t.Ordinal, c.ImportID, impression, func(o *decision.Outcome, recorded int64) {
 		done.Outcomes++
 		m.forget(ctx, t, o)
-		m.Offers.Undo(t.ID, o, impression(o.Type))
+		m.Offers.Undo(t.ID, o, impression(o.Type), m.Catalogue.Settings().Level)
 		for id, mr := range t.models {
 			if _, known := learned[id]; !known && mr.learned(o, decision.Time(recorded)) {
 				learned[id] = UndoneModel{ID: id, Key: mr.Record().Key}

@@ -11,6 +11,9 @@ import (
 // Nothing remembers which offers of a decision had which outcomes. What the customer had done with the
 // offer (Outcome.Before) often shows it. Where it does not, the outcome is counted as a doubt.
 
+// levelDoubts is the level of the log from which further yeses and doubts are counted.
+const levelDoubts = 11
+
 // furtherYes reports whether the outcome is certainly a yes to another offer of a page than the one that was
 // answered first: the customer saw this offer and has never answered it.
 func furtherYes(o *decision.Outcome) bool {

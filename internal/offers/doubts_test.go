@@ -16,14 +16,14 @@ func TestDoubtsAndFurtherYesesAreReplicatedState(t *testing.T) {
 		return o
 	}
 	more := []*decision.Outcome{yes("d", click, decision.Summary{Impressions: 1}), yes("d", click, decision.Summary{Positives: 1})}
-	for _, level := range []uint8{Level - 1, Level} {
+	for _, level := range []uint8{Level - 1, Level, levelDoubts} {
 		s := New()
 		s.Record("t", yes("d", nil, decision.Summary{}), false, start, level)
 		before := s.Digest(nil)
 		for _, o := range more {
 			s.Record("t", o, false, start, level)
 		}
-		if changed := !bytes.Equal(s.Digest(nil), before); changed != (level == Level) {
+		if changed := !bytes.Equal(s.Digest(nil), before); changed != (level == levelDoubts) {
 			t.Errorf("level %d: the state changed: %t", level, changed)
 		}
 		restored, err := Restore(string(s.Capture().Append(nil)))
@@ -35,7 +35,7 @@ func TestDoubtsAndFurtherYesesAreReplicatedState(t *testing.T) {
 			t.Errorf("level %d: restored %+v, want %+v and the same digest", level, got, want)
 		}
 		for _, o := range more {
-			s.Undo("t", o, false)
+			s.Undo("t", o, false, level)
 		}
 		if !bytes.Equal(s.Digest(nil), before) {
 			t.Errorf("level %d: an undo does not bring the state back", level)

@@ -89,7 +89,7 @@ func TestGroupsAreBoundedAndRestored(t *testing.T) {
 			OfferID: strconv.Itoa(rng.IntN(8 + step/200)), CustomerID: strconv.Itoa(rng.IntN(50)), Class: decision.Positive, At: int64(now) - rng.Int64N(3*dayMs),
 		}
 		if s.Record("t", &o, false, now, Level); step%7 == 0 {
-			s.Undo("t", &o, false)
+			s.Undo("t", &o, false, Level)
 		}
 		if step%20 > 0 {
 			continue

@@ -4,7 +4,7 @@
 //
 // A response is an outcome that says yes or no: a positive or a negative one, or the
 // silence that models learn as a no. A decision has one response, its first, and from
-// Level on the yeses to further offers of its page (doubts.go). Outcomes without an offer are
+// levelDoubts on the yeses to further offers of its page (doubts.go). Outcomes without an offer are
 // counted too, and so are those of offers beyond MaxSeries: in the totals alone.
 //
 // The same outcomes are counted by groups of customers, for the intervals of the rates (groups.go).
@@ -122,13 +122,20 @@ func countsOf(o *decision.Outcome, impression bool) (c Counts) {
 type entry struct {
 	Counts
 	group int
-	// These count only on a day with groups, so from Level on.
+	// These count only on a day with groups.
 	furtherYes bool
 	doubts     doubts
 }
 
-func entryOf(o *decision.Outcome, impression bool) entry {
-	return entry{countsOf(o, impression), groupOf(o), furtherYes(o), doubtsOf(o, impression)}
+func entryOf(o *decision.Outcome, impression bool, level uint8) entry {
+	e := entry{Counts: countsOf(o, impression), group: noGroup}
+	if level >= Level {
+		e.group = groupOf(o)
+	}
+	if level >= levelDoubts {
+		e.furtherYes, e.doubts = furtherYes(o), doubtsOf(o, impression)
+	}
+	return e
 }
 
 // grouped returns the counts on a day with groups.
@@ -142,10 +149,7 @@ func (e entry) grouped() Counts {
 // Record counts an outcome on its own day; now is the time of the log. One of a day that
 // is not stored any more is dropped.
 func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, now decision.Time, level uint8) {
-	e := entryOf(o, impression)
-	if level < Level {
-		e = entry{Counts: e.Counts, group: noGroup}
-	}
+	e := entryOf(o, impression, level)
 	if e.Counts = e.grouped(); e.Counts == (Counts{}) && e.doubts == (doubts{}) {
 		return
 	}
@@ -232,12 +236,12 @@ func (s *Store) own(t *tenant, i int) *series {
 
 // Undo takes an outcome back that was counted. The day stays, also without an outcome. What
 // was moved to the totals since stays there.
-func (s *Store) Undo(tenantID string, o *decision.Outcome, impression bool) {
+func (s *Store) Undo(tenantID string, o *decision.Outcome, impression bool, level uint8) {
 	at := place{}
 	if o.OfferID != "" {
 		at = place{o.OfferID, o.CategoryID, o.ChannelID}
 	}
-	s.uncount(tenantID, at, decision.DateOf(decision.Time(o.At)), entryOf(o, impression))
+	s.uncount(tenantID, at, decision.DateOf(decision.Time(o.At)), entryOf(o, impression, level))
 }
 
 func (s *Store) uncount(tenantID string, at place, date decision.Date, e entry) {

@@ -429,3 +429,19 @@ func TestWebhooksOverHTTP(t *testing.T) {
 	a.must(204, remove, path, a.admin, "")
 	a.must(404, get, path, a.admin, "")
 }
+
+// No heartbeat comes between the end of the key and the event.
+func TestAStreamHasNoEventAfterItsKey(t *testing.T) {
+	a := startAPI(t)
+	a.streams.heartbeat = time.Hour
+	var k struct{ ID, Key string }
+	a.must(201, post, "/api/v1/api-keys", a.admin, `{"name":"temp","role":"viewer"}`).into(t, &k)
+	s := a.stream("", k.Key)
+	a.fresh("before")
+	s.event("model.created")
+	a.must(204, remove, "/api/v1/api-keys/"+k.ID, a.admin, "")
+	a.fresh("after")
+	if f, _ := s.next(); f.comment != "the key was revoked or has expired" {
+		t.Errorf("got %+v, want the end of the stream", f)
+	}
+}

@@ -251,10 +251,16 @@ func (x *eventStream) frames(dst []byte, view *event.View) []byte {
 	return dst
 }
 
+const keyEnded = "the key was revoked or has expired"
+
 // next appends the events that there are, or waits for something to append.
 func (x *eventStream) next(dst []byte) []byte {
 	s := x.rq.server
 	view := s.engine.Notifications.Events(x.tenant)
+	// The key is checked after the view is taken, so no event from after its end is sent.
+	if rest, _ := view.After(x.at); len(rest) > 0 && !s.engine.Access.Holds(&x.rq.principal) {
+		return x.end(dst, cutKey, keyEnded)
+	}
 	if dst = x.frames(dst, &view); len(dst) > 0 {
 		return dst
 	}
@@ -269,7 +275,7 @@ func (x *eventStream) next(dst []byte) []byte {
 		x.beat.Reset(s.streams.heartbeat)
 		switch {
 		case !s.engine.Access.Holds(&x.rq.principal):
-			return x.end(dst, cutKey, "the key was revoked or has expired")
+			return x.end(dst, cutKey, keyEnded)
 		case s.gate.Ready() != nil:
 			return x.end(dst, cutNotReady, "this node is not ready; connect again, to another node")
 		}

@@ -34,6 +34,12 @@ type Sizer interface {
 	Bytes() int
 }
 
+// RangeChecker is a learner whose state can have finite numbers that overflow when it learns on.
+type RangeChecker interface {
+	// CheckRange refuses such a state. It accepts every state that learning makes.
+	CheckRange() error
+}
+
 // View scores. It is immutable, or atomic per arm or count: a reader never sees
 // half an update. Score does not allocate in the steady state unless an
 // explanation is asked for.

@@ -26,11 +26,12 @@ import (
 )
 
 var (
-	_ learn.Learner     = (*Learner)(nil)
-	_ learn.ArmResetter = (*Learner)(nil)
-	_ learn.Unlearner   = (*Learner)(nil)
-	_ learn.RankView    = (*view)(nil)
-	_ learn.ArmLister   = (*view)(nil)
+	_ learn.Learner      = (*Learner)(nil)
+	_ learn.ArmResetter  = (*Learner)(nil)
+	_ learn.Unlearner    = (*Learner)(nil)
+	_ learn.RangeChecker = (*Learner)(nil)
+	_ learn.RankView     = (*view)(nil)
+	_ learn.ArmLister    = (*view)(nil)
 )
 
 // offer is the row of an offer's id.

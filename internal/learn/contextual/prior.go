@@ -12,6 +12,9 @@ const (
 	groupTraits
 )
 
+// The bounds of a factor of the prior variances.
+const minFactor, maxFactor = 0.01, 100
+
 // traitGroup returns the group of the row of a trait.
 func traitGroup(traits *encoder, trait int) int32 {
 	if trait == 0 {
@@ -95,7 +98,7 @@ func (l *Learner) rescale() {
 				strength = tuned.hatStrength
 			}
 			f := e.factor(strength, all[c%kinds].factor(tuned.whole, 1))
-			factors[g][1+c] = min(max(f, 0.01), 100)
+			factors[g][1+c] = min(max(f, minFactor), maxFactor)
 		}
 	}
 	before := l.prior.variance

@@ -3,6 +3,8 @@ package contextual
 import (
 	"encoding/json"
 	"errors"
+	"math"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/jsontext"
@@ -73,4 +75,32 @@ func (s *attributesSize) UnmarshalJSON(raw []byte) error {
 		}
 	}
 	return nil
+}
+
+const (
+	// maxNumber bounds the weights and sums of a client's state. Learning stays far below it, and
+	// products of a few such numbers are finite.
+	maxNumber = 1e15
+	// maxOutcomes leaves room for next, which would wrap around.
+	maxOutcomes = 1 << 53
+)
+
+// CheckRange implements learn.RangeChecker.
+func (l *Learner) CheckRange() (err error) {
+	if l.outcomes > maxOutcomes {
+		return decision.Invalid("modelState.outcomes", "must be at most %d, got %d", uint64(maxOutcomes), l.outcomes)
+	}
+	for _, factors := range l.prior.factors {
+		if i := slices.IndexFunc(factors, func(f float64) bool { return f < minFactor || f > maxFactor }); i >= 0 {
+			return decision.Invalid("modelState.factors", "must be numbers from %v to %v, got %g", minFactor, maxFactor, factors[i])
+		}
+	}
+	l.each(func(r *row) {
+		for _, numbers := range [...][]float64{{r.n}, r.w, r.c, r.q} {
+			if i := slices.IndexFunc(numbers, func(x float64) bool { return math.Abs(x) > maxNumber }); i >= 0 && err == nil {
+				err = decision.Invalid("modelState", "information, weights, sums and squares must be from %g to %g, got %g", -maxNumber, maxNumber, numbers[i])
+			}
+		}
+	})
+	return err
 }

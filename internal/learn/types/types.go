@@ -39,7 +39,7 @@ type Type struct {
 }
 
 // NewOfRequest is New for a state that a client sends. What is in the log has no bound of its
-// size: another build may have accepted it.
+// size or numbers: another build may have accepted it.
 func (t *Type) NewOfRequest(spec learn.Spec, state json.RawMessage) (learn.Learner, error) {
 	if err := checkEntries(state); err != nil {
 		return nil, err
@@ -49,7 +49,16 @@ func (t *Type) NewOfRequest(spec learn.Spec, state json.RawMessage) (learn.Learn
 			return nil, err
 		}
 	}
-	return t.New(spec, state)
+	l, err := t.New(spec, state)
+	if err != nil {
+		return nil, err
+	}
+	if r, ok := l.(learn.RangeChecker); ok {
+		if err := r.CheckRange(); err != nil {
+			return nil, err
+		}
+	}
+	return l, nil
 }
 
 // Learns reports whether outcomes change the state of a model with this spec.

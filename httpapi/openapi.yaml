@@ -5088,19 +5088,20 @@ components:
           additionalProperties: {type: number, format: double}
         measured_lift: {$ref: "#/components/schemas/V2MeasuredLift"}
         immature_exposures: {type: integer, format: int64, description: younger than the conversion window}
-        late_rewards:
-          type: object
-          description: "remembered rewards that came after the conversion window of their visitors' last exposures, and count for nothing; absent: none, or the observations come from a warehouse"
-          required: [treated, holdout, warning]
-          properties:
-            treated: {type: integer, format: int64}
-            holdout: {type: integer, format: int64}
-            warning: {type: boolean, description: "they are at least 20, and one for every five rewards in time: they could change the results"}
+        late_rewards: {$ref: "#/components/schemas/V2LateRewards"}
         days:
           type: array
           description: "with by=day: the last 92 days with an exposure, in UTC, newest first; absent where the observations come from a warehouse"
           items: {$ref: "#/components/schemas/V2Day"}
         meta: {$ref: "#/components/schemas/V2Meta"}
+    V2LateRewards:
+      type: object
+      description: "remembered rewards that came after the conversion window of their visitors' last exposures, and count for nothing; absent: none, or the observations come from a warehouse"
+      required: [treated, holdout, warning]
+      properties:
+        treated: {type: integer, format: int64}
+        holdout: {type: integer, format: int64}
+        warning: {type: boolean, description: "they are at least 20, and one for every five rewards in time: they could change the results"}
     V2Day:
       type: object
       description: what the exposures of a day brought, whenever it came

@@ -24,7 +24,7 @@ func TestARankingWithAnIdempotencyKeyIsOneDecision(t *testing.T) {
 	const visits, customer = 20, `"customerId":"c"`
 	for i := range visits {
 		first, again := rank(fmt.Sprint("k", i), customer), rank(fmt.Sprint("k", i), customer)
-		if fmt.Sprint(first) != fmt.Sprint(again) {
+		if first.DecisionID != again.DecisionID { // the order may differ: silence teaches in the background
 			t.Errorf("the repetition is %v, want %v", again, first)
 		}
 		if i%2 == 0 {
@@ -44,5 +44,11 @@ func TestARankingWithAnIdempotencyKeyIsOneDecision(t *testing.T) {
 	}
 	if got := rank("k", `"decisionId":"mine"`).DecisionID; got != "mine" {
 		t.Errorf("got the id %q, want the client's own", got)
+	}
+	id = a.create(`{"key":"still","name":"still","modelType":"thompson_bandit","learningConfig":{"reward":{"silence":"ignore"}}}`)
+	for i := range visits {
+		if first, again := rank(fmt.Sprint("k", i), customer), rank(fmt.Sprint("k", i), customer); fmt.Sprint(first) != fmt.Sprint(again) {
+			t.Errorf("the repetition is %v, want %v from a model that has not changed", again, first)
+		}
 	}
 }

@@ -90,7 +90,7 @@ func (b *backups) next(ctx context.Context, a *App) error {
 		return err
 	}
 	b.foreign.Store(foreign)
-	if len(there) == 0 {
+	if len(there) == 0 || there[len(there)-1].ahead {
 		b.newest.Store(0)
 		b.bytes.Store(0)
 	} else {
@@ -123,24 +123,29 @@ func (b *backups) next(ctx context.Context, a *App) error {
 type backup struct {
 	objectstore.Object
 	made time.Time // as its name says: copying a file changes its own time
+	// ahead says that made is in the future: a wrong clock named it, and its age is not known.
+	ahead bool
 }
 
 // list returns the backups of a cluster, the oldest first, and how many others the store has.
-// Older builds wrote no id, so nobody knows whose those are.
+// Older builds wrote no id, so nobody knows whose those are. Those that are ahead count as the oldest.
 func (b *backups) list(ctx context.Context, cluster string) (own []backup, foreign int64, err error) {
 	objects, err := b.store.List(ctx, backupPrefix)
+	var ahead []backup
 	for _, o := range objects {
 		name, isBackup := strings.CutSuffix(strings.TrimPrefix(o.Name, backupPrefix), BackupSuffix)
 		when, owner, _ := strings.Cut(name, "-")
 		switch made, err := time.Parse(backupTime, when); {
 		case err != nil || !isBackup:
-		case owner == cluster:
-			own = append(own, backup{o, made})
-		default:
+		case owner != cluster:
 			foreign++
+		case time.Until(made) > backupInterval: // the clocks of two leaders may differ by less
+			ahead = append(ahead, backup{o, made, true})
+		default:
+			own = append(own, backup{o, made, false})
 		}
 	}
-	return own, foreign, err
+	return append(ahead, own...), foreign, err
 }
 
 // make writes a backup and reads it again; a damaged one does not stay.

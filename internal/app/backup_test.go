@@ -126,3 +126,34 @@ func TestBackupsOfOthersStay(t *testing.T) {
 		}
 	}
 }
+
+// A backup that was named by a clock far ahead must not stop the backups until that day, nor
+// outlast those that were made after it.
+func TestABackupFromAWrongClockStopsNoOthers(t *testing.T) {
+	config := defaults(t)
+	config.BackupDir, config.BackupKeep = t.TempDir(), 2
+	b, err := newBackups(&config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := start(t, defaults(t))
+	id := a.engine.Node.Status().Cluster
+	old, ahead := "praetor-20010101T000000Z-"+id+".backup", "praetor-29990101T000000Z-"+id+".backup"
+	for _, name := range []string{old, ahead} {
+		if err := b.store.Put(t.Context(), name, strings.NewReader("old"), 3); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for range 2 { // the second time none is due
+		if err := b.next(t.Context(), a); err != nil {
+			t.Fatal(err)
+		}
+		there, _, err := b.list(t.Context(), id)
+		if err != nil || len(there) != 2 || there[0].Name != old || there[1].Name == ahead {
+			t.Fatalf("list() = %v, %v, want the old backup and a new one", there, err)
+		}
+		if got, want := b.newest.Load(), there[1].made.Unix(); got != want {
+			t.Errorf("the metric has the time %d, want %d", got, want)
+		}
+	}
+}

@@ -78,28 +78,37 @@ func OfNode(m client.NodeMetrics) []Ailment {
 		}
 	}
 	for _, of := range [...]string{"api", "nodes"} {
-		ends, ok := m[`praetor_certificate_expiry_timestamp_seconds{of="`+of+`"}`]
-		if left := time.Until(time.Unix(int64(ends), 0)); ok && left < 14*24*time.Hour {
-			when := fmt.Sprintf("ends in %.0f days", left.Hours()/24)
-			if left < 0 {
-				when = fmt.Sprintf("ended %.0f days ago", -left.Hours()/24)
-			}
-			found = append(found, Ailment{"praetorcertificateexpires", "the " + of + " certificate " + when, "write a new one over its file; if the CA ends then, renew the CA"})
+		if ends, ok := m[`praetor_certificate_expiry_timestamp_seconds{of="`+of+`"}`]; ok {
+			found = appendExpiry(found, "the "+of, time.Unix(int64(ends), 0))
 		}
 	}
 	return found
+}
+
+// appendExpiry adds the ailment of a certificate that ends soon, or has ended.
+func appendExpiry(found []Ailment, which string, ends time.Time) []Ailment {
+	left := time.Until(ends)
+	if left >= 14*24*time.Hour {
+		return found
+	}
+	when := fmt.Sprintf("ends in %.0f days", left.Hours()/24)
+	if left < 0 {
+		when = fmt.Sprintf("ended %.0f days ago", -left.Hours()/24)
+	}
+	return append(found, Ailment{"praetorcertificateexpires", which + " certificate " + when, "write a new one over its file; if the CA ends then, renew the CA"})
 }
 
 // problems sorts the problems of members by the words in them; the first that fits counts. A
 // member sends only a text, which a person can still read if it fits none but the last.
 var problems = []struct{ words, runbook, do string }{
 	{"certificate", "renew-certificates", "check the certificates of both nodes, and their CA"},
+	{"belongs to another cluster", "two-clusters", "find out which nodes have your data, and stop the others"},
+	{"with other data", "replace-a-node", "start it with its own data directory, or replace the node"},
 	{"it does not answer", "praetornodedown", "look at its log and start it; if it runs, check the network to its node port"},
 	{"disk is full", "praetordiskfull", "make room; the node goes on by itself"},
 	{"disk was full", "praetordiskfull", "make room; the node goes on by itself"},
 	{"the disk with the log", "praetorlogslow", "look for other programs on its disk, or a failing device"},
 	{"differs from that of most nodes", "praetorreplicadiverged", "replace the node"},
-	{"with other data", "replace-a-node", "start it with its own data directory, or replace the node"},
 	{"no leader", "praetornoleader", "bring back the nodes that are down, or the network between their node ports"},
 	{"", "praetornodenotready", "wait if it catches up; else look at its log"},
 }
@@ -113,6 +122,9 @@ func OfCluster(s *api.ClusterStatus) (found []Ailment) {
 	for _, n := range s.Nodes {
 		if n.Role != "nonvoter" {
 			voters++
+		}
+		for _, c := range n.Certificates {
+			found = appendExpiry(found, "node "+n.ID+": the "+c.Of, c.Expires)
 		}
 		for _, p := range problems {
 			if !n.Healthy && strings.Contains(n.Problem, p.words) {

@@ -35,6 +35,8 @@ func TestEachProblemOfAMemberHasItsHeading(t *testing.T) {
 	for problem, want := range map[string]string{
 		"it does not answer: connection refused":                                "praetornodedown",
 		"it does not answer: tls: bad certificate":                              "renew-certificates",
+		"it does not answer: it belongs to another cluster":                     "two-clusters",
+		"it does not answer: " + members.OtherData.String():                     "replace-a-node",
 		"the disk is full: no writes until there is room":                       "praetordiskfull",
 		"the disk with the log has not answered for 10s":                        "praetorlogslow",
 		"no leader is known":                                                    "praetornoleader",
@@ -78,6 +80,17 @@ func TestDoctorSeesTenantsThatCannotWrite(t *testing.T) {
 	} {
 		if got := OfNode(client.NodeMetrics{metric: 1}); len(got) != 1 || got[0].Runbook != want {
 			t.Errorf("%s: got %v, want %s", metric, got, want)
+		}
+	}
+}
+
+// Connections that are open outlive a certificate, so its member is healthy until it restarts.
+func TestDoctorSeesTheCertificatesOfOtherMembers(t *testing.T) {
+	for left, want := range map[time.Duration]int{-time.Hour: 1, 24 * time.Hour: 1, 100 * 24 * time.Hour: 0} {
+		n := api.NodeStatus{ID: "n3", Role: "voter", Healthy: true}
+		n.Certificates = []api.Certificate{{Of: "nodes", Expires: time.Now().Add(left)}}
+		if got := OfCluster(&api.ClusterStatus{Nodes: []api.NodeStatus{n}}); len(got) != want {
+			t.Errorf("%v left: got %v, want %d ailments", left, got, want)
 		}
 	}
 }

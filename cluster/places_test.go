@@ -7,6 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/raft"
+	"github.com/rs/zerolog"
+
+	"github.com/praetor-engine/praetor/cluster/datadir"
 	"github.com/praetor-engine/praetor/internal/testenv"
 )
 
@@ -135,5 +139,21 @@ func TestEmptyMemberWithoutPeersIsRefused(t *testing.T) {
 	cfg.Listen, cfg.Peers = "", nil
 	if _, err := Open(cfg, &counter{}, testLog(t)); err == nil || !strings.Contains(err.Error(), "--peers or --join") {
 		t.Errorf("got %v, want it to ask for its peers", err)
+	}
+}
+
+// Founders that all lose their disks ask only their --peers before they found a new cluster.
+func TestVotersOutsideThePeersAreReported(t *testing.T) {
+	from := datadir.Start{Last: 1, Membership: raft.Configuration{Servers: []raft.Server{
+		{ID: "n1", Address: "a:1"}, {ID: "n2", Address: "b:1"}, {ID: "replica", Address: "c:1", Suffrage: raft.Nonvoter},
+	}}}
+	all := []Peer{{ID: "n1", Address: "a:1"}, {ID: "n2", Address: "b:1"}}
+	for peers, want := range []bool{false, true, false} {
+		var log strings.Builder
+		cfg := Config{NodeID: "n1", Listen: "a:1", Peers: all[:peers]}
+		must(t, cfg.checkPeers(&from, zerolog.New(&log)))
+		if got := strings.Contains(log.String(), "not in --peers"); got != want {
+			t.Errorf("%d peers: got the log %q, want a warning %t", peers, log.String(), want)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -157,6 +158,9 @@ func (c *Config) checkPeers(from *datadir.Start, log zerolog.Logger) error {
 	members := make(map[raft.ServerID]raft.ServerAddress)
 	for _, s := range from.Membership.Servers {
 		members[s.ID] = s.Address
+		if s.Suffrage == raft.Voter && len(c.Peers) > 0 && !slices.ContainsFunc(c.Peers, func(p Peer) bool { return p.ID == string(s.ID) }) {
+			log.Warn().Str("member", string(s.ID)).Msg("a voter is not in --peers: add it, or the listed nodes found a second cluster if they all lose their disks")
+		}
 	}
 	// A node without a port has its id for an address. After a restore or a first start without
 	// the peers, each of them would lead a cluster of its own behind one balancer.

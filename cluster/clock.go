@@ -112,6 +112,9 @@ func (n *Node) compareClocks(ctx context.Context) {
 	if !ok {
 		n.clock.agreed.Store(0)
 		n.clock.wrong.Store(false)
+		if 2*len(readings) > voters && pace != 0 { // most have answered, and differ
+			n.clock.skew.Store(own - pace)
+		}
 		return
 	}
 	n.clock.agreed.Store(at)

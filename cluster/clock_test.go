@@ -172,3 +172,24 @@ type emptyCapture struct{}
 
 func (emptyCapture) Persist(*snapshot.Writer) error { return nil }
 func (emptyCapture) Release()                       {}
+
+// Where no majority of the clocks agrees, each is compared with the time of the log.
+func TestSkewOfClocksThatAllDiffer(t *testing.T) {
+	t.Parallel()
+	var clocks [3]testClock
+	c := newTrio(t, func(i int, cfg *Config) { cfg.Clock = clocks[i].now })
+	c.start(t, 0, 1, 2)
+	c.agree(t, proposeUntil(t, c.nodes[c.leader(t)], "a").Index)
+	ahead := []time.Duration{time.Hour, -time.Hour, 0}
+	for i := range ahead {
+		clocks[i].set(ahead[i])
+	}
+	eventually(t, "the skew of each clock", func() bool {
+		for i, n := range c.nodes {
+			if n.compareClocks(t.Context()); !near(n.Status().ClockSkew - ahead[i]) {
+				return false
+			}
+		}
+		return true
+	})
+}

@@ -2,6 +2,7 @@ package nodeport
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -65,6 +66,9 @@ func authority(dir string) (*CA, error) {
 // writeNew writes a file that must not be there yet.
 func writeNew(dir, name string, content []byte, mode os.FileMode) error {
 	f, err := os.OpenFile(filepath.Join(dir, name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("%w; to renew a node's certificate, move it and its key away first", err)
+	}
 	if err != nil {
 		return err
 	}

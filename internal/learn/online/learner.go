@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -24,6 +25,8 @@ type learner struct {
 	bytes       int      // as of the view
 	crosses     *crosses // nil: there are none yet
 	progressive progressive
+
+	outcomes atomic.Uint64 // progressive.count, as published
 
 	view     *view
 	grown    bool       // fields were added since the view was made
@@ -242,7 +245,7 @@ func (l *learner) takeField(f *field, values decision.Row, offer encode.Level, w
 		}
 	}
 	if known {
-		f.usual.add(encode.Finite(sum), l.progressive.count+1)
+		f.usual.add(encode.Finite(sum))
 		if !f.usual.dirty {
 			f.usual.dirty = true
 			l.averages = append(l.averages, f.usual)

@@ -153,3 +153,22 @@ func TestASpoiltStateHeals(t *testing.T) {
 		t.Errorf("scores of −1 and 1 are %.3f and %.3f, want about 0.12 and 0.88", low, high)
 	}
 }
+
+// A training, a restart and a snapshot load the state. The average offer and the
+// baseline are then those of before, also where a field has not come for a while.
+func TestALoadedStateKnowsTheAverageOutcome(t *testing.T) {
+	l, m := mustNew(t, "", ""), learntest.NewTastes(3, 0)
+	l.Observe(&learn.Example{Row: decision.Row{text("campaign", "over")}, Positive: true, Weight: 1})
+	for _, ex := range m.Examples(500, learntest.Offers) {
+		l.Observe(&ex)
+	}
+	loaded, err := Load(learn.Spec{}, string(l.AppendState(nil)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	row, _ := m.Customer()
+	got, want := score(loaded, row), score(l, row)
+	if got.Score != want.Score || got.Baseline != want.Baseline || !slices.Equal(got.Explanations, want.Explanations) {
+		t.Errorf("loaded: %+v, want %+v", got, want)
+	}
+}

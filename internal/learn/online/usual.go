@@ -14,26 +14,30 @@ type usual struct {
 	rows  uint64  // outcomes that had it
 	since uint64  // outcomes before the first of them
 
-	dirty  bool
-	share  float64 // of the outcomes since then that had it
-	public atomic.Uint64
+	dirty                  bool
+	publicMean, publicRows atomic.Uint64
 }
 
 // usualRows is how many outcomes the mean follows: weights move.
 const usualRows = 1024
 
-func (u *usual) add(contribution float64, total uint64) {
+func (u *usual) add(contribution float64) {
 	u.rows++
 	u.mean = encode.Finite(u.mean + float64((contribution-u.mean)/float64(min(u.rows, usualRows))))
-	u.share = 1
-	if n := total - u.since; u.rows < n {
-		u.share = float64(u.rows) / float64(n)
-	}
 }
 
 func (u *usual) publish() {
 	u.dirty = false
-	u.public.Store(math.Float64bits(float64(u.mean * u.share)))
+	u.publicMean.Store(math.Float64bits(u.mean))
+	u.publicRows.Store(u.rows)
 }
 
-func (u *usual) load() float64 { return math.Float64frombits(u.public.Load()) }
+// load returns the published mean, times the share of the outcomes that had the field.
+// total counts all outcomes of the model.
+func (u *usual) load(total uint64) float64 {
+	mean, rows := math.Float64frombits(u.publicMean.Load()), u.publicRows.Load()
+	if total > u.since && rows < total-u.since {
+		return float64(mean * (float64(rows) / float64(total-u.since)))
+	}
+	return mean
+}

@@ -2,6 +2,7 @@ package online
 
 import (
 	"slices"
+	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -11,11 +12,12 @@ import (
 // view implements learn.View. Its fields do not change; their features' published
 // parts do, each in one piece.
 type view struct {
-	bias    *feature
-	fields  []field
-	offers  uint8 // bits of the offer's fields that it has
-	crosses *crosses
-	crossed encode.Crosses
+	bias     *feature
+	fields   []field
+	offers   uint8 // bits of the offer's fields that it has
+	crosses  *crosses
+	crossed  encode.Crosses
+	outcomes *atomic.Uint64
 }
 
 // Crosses returns what the cost of an outcome depends on: the pairs of fields that are crossed.
@@ -41,13 +43,14 @@ func (l *learner) Publish() learn.View {
 		u.publish()
 	}
 	l.averages = l.averages[:0]
+	l.outcomes.Store(l.progressive.count)
 	if l.crosses != nil {
 		l.crosses.publish()
 	}
 	if l.view == nil || l.grown {
 		l.grown = false
 		l.bytes = l.measure()
-		l.view = &view{bias: l.bias, fields: slices.Clone(l.fields), crosses: l.crosses, crossed: l.cfg.crosses}
+		l.view = &view{bias: l.bias, fields: slices.Clone(l.fields), crosses: l.crosses, crossed: l.cfg.crosses, outcomes: &l.outcomes}
 		for i := range l.fields {
 			l.fields[i].shared = true
 			l.view.offers |= l.fields[i].offer
@@ -100,7 +103,7 @@ func (v *view) Score(req *learn.Request, res *learn.Result) {
 func (v *view) average(missing uint8, explain bool, res *learn.Result) (sum float64) {
 	for i := range v.fields {
 		if f := &v.fields[i]; f.offer&missing != 0 {
-			c := f.usual.load()
+			c := f.usual.load(v.outcomes.Load())
 			sum += c
 			if explain {
 				res.Explanations = append(res.Explanations, learn.Explanation{Name: f.name, Value: c})
@@ -126,7 +129,7 @@ func (v *view) explain(res *learn.Result) {
 	given := len(res.Explanations)
 	for i := range v.fields {
 		f := &v.fields[i]
-		usual := f.usual.load()
+		usual := f.usual.load(v.outcomes.Load())
 		if usual == 0 {
 			continue
 		}

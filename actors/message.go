@@ -22,6 +22,7 @@ type Observe struct {
 	AnyWindow bool  // the log has catalogue.LevelOneWindow
 	ByOffer   bool  // the log has pending.LevelShown
 	Bounded   bool  // the log has command.LevelBounded
+	NewOffers bool  // the log has command.LevelNewOffers
 	Pending   *Pending
 }
 

@@ -250,7 +250,7 @@ func (a *modelActor) observe(msg *Observe) {
 		ex := &a.example
 		o := evidence.OutcomeOf(ex)
 		if mode == evidence.Blend && !learns {
-			o.Score, o.Scored = a.predict(ex)
+			o.Score, o.Scored = a.predict(ex, !msg.NewOffers)
 		}
 		if a.evidence.Observe(&o) && learns && !(msg.Trained && a.wasOpen(&outcomes[i], since, msg.AnyWindow)) {
 			a.learner.Observe(ex)
@@ -297,12 +297,12 @@ func (a *modelActor) uncount(o *decision.Outcome) {
 
 // predict is what the model, as it is, says of an example. A bandit draws its
 // scores and an endpoint is not asked here: they say nothing.
-func (a *modelActor) predict(ex *learn.Example) (score float64, ok bool) {
+func (a *modelActor) predict(ex *learn.Example, asOlderBuilds bool) (score float64, ok bool) {
 	view := a.learner.Publish()
 	if _, bandit := view.(learn.ArmView); bandit {
 		return 0, false
 	}
-	a.request = learn.Request{Row: ex.Row, CustomerID: ex.CustomerID, OfferID: ex.OfferID}
+	a.request = learn.Request{Row: ex.Row, CustomerID: ex.CustomerID, OfferID: ex.OfferID, AsOlderBuilds: asOlderBuilds}
 	view.Score(&a.request, &a.result)
 	return a.result.Score, !a.result.Degraded
 }

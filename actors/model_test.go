@@ -2,6 +2,7 @@ package actors
 
 import (
 	"encoding/json"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/evidence"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/testenv"
 )
@@ -369,6 +371,29 @@ func TestAMarkHasTheStateOfItsPlace(t *testing.T) {
 		then()
 		if got := <-state(); string(got.State) != string(want.State) {
 			t.Errorf("case %d: got the state %x, want %x", i, got.State, want.State)
+		}
+	}
+}
+
+// Blended evidence is replicated and has the model's scores. Older builds give a new offer
+// the Laplace mass, so all nodes must, until the log has command.LevelNewOffers.
+func TestEvidenceOfANewOfferFollowsTheLevel(t *testing.T) {
+	const laplace = 0.5 // of the state below: its classes cancel out
+	blend := evidence.DefaultConfig()
+	blend.Mode = evidence.Blend
+	state := `{"priors":{"positive":0.2,"negative":0.8},"counts":{"positive":1,"negative":7},
+		"likelihoods":{"offer.id":{"positive":{"a":1},"negative":{"a":1}}}}`
+	s := newSystem(t, nil)
+	for reached, score := range map[bool]float64{false: laplace, true: 0.2} {
+		m := spawn(t, s, Initial{ID: "m", Spec: &learn.Spec{Type: decision.Bayesian}, JSON: []byte(state), Evidence: blend, Index: 1})
+		await(t, func(p *Pending) {
+			m.Send(&Observe{Index: 2, Outcomes: []decision.Outcome{outcome("new", decision.Negative, 0)}, NewOffers: reached, Pending: p})
+		})
+		want := evidence.New(blend)
+		want.Observe(&evidence.Outcome{OfferID: "new", Weight: 1, At: 1, Score: score, Scored: true})
+		q := evidence.Query{OfferID: "new", Score: 0.3, Scored: true, At: 1}
+		if got, want := m.Published().Evidence.Score(&q).Score, want.Publish().Score(&q).Score; math.Abs(got-want) > 1e-9 {
+			t.Errorf("level reached %t: blended score = %v, want %v, as after a score of %v", reached, got, want, score)
 		}
 	}
 }

@@ -5637,7 +5637,7 @@ components:
         | --- | --- | --- | --- |
         | `binEdges` | `{}` | up to 1000 ascending numbers for each field | inner edges of the bins of numeric fields; the others get quantiles |
         | `calibrate` | `true` | true or false | whether a training corrects scores that are too sure of themselves |
-        | `laplaceSmoothingAlpha` | `1` | 1e-09 to 1e+06 | outcomes that every value starts with |
+        | `laplaceSmoothingAlpha` | `1` | 1e-09 to 1e+06 | outcomes of each class that every value starts with; where successes are rare, new and rare values score too high |
         | `maxCategories` | `1000` | 1 to 10000 | categories of a field that count; later ones do not |
 
         **logistic_regression**

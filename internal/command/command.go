@@ -107,6 +107,9 @@ const LevelUncount = 7
 // LevelBounded is the level from which all weights of a contextual bandit are bounded.
 const LevelBounded = 9
 
+// LevelNewOffers is the level from which evidence has a bayesian model's score of a new offer as that of a missing one.
+const LevelNewOffers = 11
+
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
 const LevelMoves = 11

@@ -192,6 +192,9 @@ type Request struct {
 	OfferID    string
 	Rand       *rand.Rand // a generator of the calling goroutine; bandits draw from it
 	Explain    bool
+	// AsOlderBuilds asks for the score that builds before level 11 of the log give. It is
+	// for scores that become replicated state while such builds may apply the log.
+	AsOlderBuilds bool
 }
 
 // Result is a score with its parts.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/praetor-engine/praetor/actors"
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
@@ -27,7 +28,7 @@ func (m *Machine) flush(ctx *entryContext) {
 		for _, mr := range m.audience(t, slices.Compact(families)...) {
 			if mr.learns {
 				since, trained := mr.Record().StateSince()
-				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Bounded: m.bounded(), AnyWindow: m.Catalogue.Settings().Level >= catalogue.LevelOneWindow, ByOffer: m.followsImpressions(), Pending: ctx.pending})
+				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Bounded: m.bounded(), AnyWindow: m.Catalogue.Settings().Level >= catalogue.LevelOneWindow, ByOffer: m.followsImpressions(), NewOffers: m.Catalogue.Settings().Level >= command.LevelNewOffers, Pending: ctx.pending})
 			}
 		}
 	}

@@ -17,7 +17,9 @@
 // up to 1 without it, and it weighs as little as a value can. An array of strings
 // is a set: every member is an indicator of its own with |values| = 2, and only
 // members that are present count, as a missing field does not. A value of another
-// type than its field's is missing.
+// type than its field's is missing. So is an offer, offer category or channel never
+// seen: the Laplace mass says "as many successes as failures", and where successes
+// are rare it would put every new offer first.
 //
 // Bounds. At most 1000 fields, config.maxCategories categories (or members) per
 // field, 131 072 cells in all, 256 bytes for a name or category: what goes beyond

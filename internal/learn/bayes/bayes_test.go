@@ -555,3 +555,17 @@ func BenchmarkObserveAndPublish(b *testing.B) {
 	l, rows = wideLearner(b)
 	b.Run("attributes=8/fields=1000", run(l, rows))
 }
+
+// Where successes are rare, the Laplace mass would put every new offer first.
+func TestANewOfferCountsAsAMissingOne(t *testing.T) {
+	for _, name := range learn.OfferFields {
+		l := newLearner(t, ``, ``)
+		for offer, accepted := range map[string]int{"weak": 10, "strong": 30} {
+			observe(l, accepted, true, decision.Row{text(name, offer)})
+			observe(l, 1000-accepted, false, decision.Row{text(name, offer)})
+		}
+		if got := score(l, decision.Row{text(name, "new")}).Score; math.Abs(got-0.02) > 0.001 {
+			t.Errorf("a new %s scores %.3f, want the rate of all, 0.02", name, got)
+		}
+	}
+}

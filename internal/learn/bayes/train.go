@@ -121,7 +121,7 @@ func (t *trainer) evaluate(ctx context.Context) (learn.Metrics, error) {
 		view := newView(t.full)
 		rows := make([]learn.Scored, 0, t.rows)
 		err := t.scan(ctx, doneCount, 1, func(ex *learn.Example) {
-			rows = append(rows, learn.Scored{Score: identity.score(view.logOdds(ex.Row, nil)), Positive: ex.Positive})
+			rows = append(rows, learn.Scored{Score: identity.score(view.logOdds(ex.Row, false, nil)), Positive: ex.Positive})
 		})
 		return learn.Measure(rows, learn.EvaluationInSample), err
 	}
@@ -129,7 +129,7 @@ func (t *trainer) evaluate(ctx context.Context) (learn.Metrics, error) {
 	rows := make([]scored, 0, t.rows/4)
 	err := t.scan(ctx, doneCount, 1, func(ex *learn.Example) {
 		if ex.HeldOut() {
-			rows = append(rows, scored{z: view.logOdds(ex.Row, nil), weight: ex.Weight, positive: ex.Positive, half: ex.Half()})
+			rows = append(rows, scored{z: view.logOdds(ex.Row, false, nil), weight: ex.Weight, positive: ex.Positive, half: ex.Half()})
 		}
 	})
 	if err != nil {

@@ -152,7 +152,7 @@ func TestCalibrationKeepsTheOrder(t *testing.T) {
 		res := learn.Result{}
 		view.Score(&learn.Request{Row: data[i].Row}, &res)
 		calibrated = append(calibrated, learn.Scored{Score: res.Score, Positive: data[i].Positive})
-		raw = append(raw, learn.Scored{Score: view.logOdds(data[i].Row, nil), Positive: data[i].Positive})
+		raw = append(raw, learn.Scored{Score: view.logOdds(data[i].Row, false, nil), Positive: data[i].Positive})
 		mean += res.Score / float64(len(data))
 		rate += data[i].Label() / float64(len(data))
 	}

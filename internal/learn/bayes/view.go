@@ -30,6 +30,7 @@ type view struct {
 type table struct {
 	bins   bool
 	set    bool
+	offer  bool // the field is one of learn.OfferFields
 	edges  []float64
 	index  map[string]int32
 	base   number
@@ -98,6 +99,7 @@ func (m *model) refresh() bool {
 func (f *field) publish(m *model) {
 	t := &table{
 		bins: f.kind == kindBins, set: f.kind == kindSet, edges: f.edges,
+		offer: slices.Contains(learn.OfferFields, f.name),
 		index: maps.Clone(f.index), cells: make([]number, len(f.cells)),
 	}
 	if m.given {
@@ -162,8 +164,8 @@ func (f *field) unseen(m *model) float64 {
 }
 
 // contribution returns ln P(x|+)/P(x|−) of a field's values; ok is false when they
-// are missing for the field.
-func (t *table) contribution(values []decision.Field) (sum float64, ok bool) {
+// are missing for the field. A new offer adds nothing, unless laplace gives it the Laplace mass.
+func (t *table) contribution(values []decision.Field, laplace bool) (sum float64, ok bool) {
 	v := &values[0]
 	switch {
 	case t.bins:
@@ -181,7 +183,7 @@ func (t *table) contribution(values []decision.Field) (sum float64, ok bool) {
 	for i := range values {
 		if k := lookup(t.index, &values[i]); k >= 0 {
 			sum += t.cells[k].load() + base
-		} else {
+		} else if laplace || !t.offer {
 			sum += t.unseen + base
 		}
 	}
@@ -190,7 +192,7 @@ func (t *table) contribution(values []decision.Field) (sum float64, ok bool) {
 
 // logOdds returns z, and adds the fields' contributions to explain when it is not
 // nil.
-func (v *view) logOdds(row decision.Row, explain *[]learn.Explanation) float64 {
+func (v *view) logOdds(row decision.Row, laplace bool, explain *[]learn.Explanation) float64 {
 	z := v.prior.load()
 	for i, k := 0, 0; i < len(row) && k < len(v.names); {
 		name := row[i].Name
@@ -200,7 +202,7 @@ func (v *view) logOdds(row decision.Row, explain *[]learn.Explanation) float64 {
 		}
 		k += seek(v.names[k:], name)
 		if k < len(v.names) && v.names[k] == name {
-			if d, ok := v.tables[k].contribution(row[i:j]); ok {
+			if d, ok := v.tables[k].contribution(row[i:j], laplace); ok {
 				z += d
 				if explain != nil {
 					*explain = append(*explain, learn.Explanation{Name: v.names[k], Value: d / v.calibration.temperature})
@@ -245,7 +247,7 @@ func (v *view) Score(req *learn.Request, res *learn.Result) {
 	if req.Explain {
 		explain = &res.Explanations
 	}
-	res.Score = v.calibration.score(v.logOdds(req.Row, explain))
+	res.Score = v.calibration.score(v.logOdds(req.Row, req.AsOlderBuilds, explain))
 	res.Confidence, res.HasConfidence = v.confidence.load(), true
 	if req.Explain {
 		v.fromAverage(res)

@@ -37,7 +37,7 @@ var keys = map[decision.ModelType][]Key{
 		{"bins", "[]", "up to 1000 with the rules", "`{field, bins: [{min?, max?, value?, points}]}`: points of the bin a value falls into"},
 	},
 	decision.Bayesian: {
-		{"laplaceSmoothingAlpha", "1", "1e-09 to 1e+06", "outcomes that every value starts with"},
+		{"laplaceSmoothingAlpha", "1", "1e-09 to 1e+06", "outcomes of each class that every value starts with; where successes are rare, new and rare values score too high"},
 		{"calibrate", "true", "true or false", "whether a training corrects scores that are too sure of themselves"},
 		{"maxCategories", "1000", "1 to 10000", "categories of a field that count; later ones do not"},
 		{"binEdges", "{}", "up to 1000 ascending numbers for each field", "inner edges of the bins of numeric fields; the others get quantiles"},

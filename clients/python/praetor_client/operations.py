@@ -236,12 +236,15 @@ def score_frame(session: Session, /, model: str, frame: pd.DataFrame, *, offer: 
     """Scores the rows of a DataFrame. The answer has its index and a column `score`.
 
     offer names the column of offers: `offerId`, if there is one, unless another is
-    named. With None each column is an attribute.
+    named. With None each column is an attribute. A column of another name than `offerId`
+    is an attribute too: a model that was trained elsewhere knows the offer by that name.
     """
     import pandas as pd
 
     results: list[JSON] = []
     attributes, offers = without_offers(frame, offer)
+    if offer != OFFER:
+        attributes = frame
     requests = (_given(attributes=row, offerId=shown) for row, shown in zip(rows(attributes), offers))
     for chunk in chunks(requests, ROWS_OF_A_BATCH):
         answer = yield from session.call("POST", _model(model, "/score-batch"), {"rows": chunk}, scores=True)

@@ -39,7 +39,10 @@ class OfferScore:
 
 @dataclass(frozen=True)
 class Decision:
-    """A ranking of offers, the best first. Outcomes name it by its `id`."""
+    """A ranking of offers, the best first. Outcomes name it by its `id`.
+
+    undistinguished: no input of the model tells the offers apart, so they are in the order of the request.
+    """
 
     id: str
     offers: list[OfferScore]
@@ -47,6 +50,7 @@ class Decision:
     model: str = ""
     variant: str | None = None
     raw: dict[str, Any] = field(default_factory=dict, repr=False)
+    undistinguished: bool = False
 
     @property
     def best(self) -> str:
@@ -67,7 +71,8 @@ class Decision:
             )
             for s in raw["scores"]
         ]
-        return cls(raw["decisionId"], offers, raw.get("customerId"), raw["modelKey"], raw.get("variant"), raw)
+        undistinguished = bool(raw.get("undistinguished"))
+        return cls(raw["decisionId"], offers, raw.get("customerId"), raw["modelKey"], raw.get("variant"), raw, undistinguished)
 
 
 @dataclass(frozen=True)

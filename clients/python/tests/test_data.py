@@ -228,3 +228,12 @@ def test_plots(client: Client, calls: pd.DataFrame) -> None:
         plot.calibration({"modelKey": "plots", "total": {"calibration": []}})
     bins = [{"samples": 10, "meanScore": 0.2, "rate": 0.3}, {"samples": 5, "meanScore": 0.6, "rate": 0.5}]
     assert list(plot.calibration({"modelKey": "plots", "total": {"calibration": bins}}).lines[1].get_ydata()) == [0.3, 0.5]
+
+
+def test_a_model_from_elsewhere_keeps_the_column_of_offers(client: Client) -> None:
+    """It knows the offer as an attribute, and is compared with models that know it as the offer."""
+    client.create_model("elsewhere", "logistic_regression", modelState={"bias": 0, "weights": {"product=travel": 1}})
+    frame = pd.DataFrame({"product": ["travel", "loan"], "y": [True, False]})
+    assert client.compare(["elsewhere"], frame, "y", offer="product").loc["elsewhere", "auc"] == 1
+    assert client.rank("elsewhere", ["loan", "travel"]).undistinguished
+    assert not client.rank("elsewhere", [{"id": p, "attributes": {"product": p}} for p in frame["product"]]).undistinguished

@@ -171,9 +171,12 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 	if err := printLate(w, r.Variants); err != nil {
 		return err
 	}
-	open := uint64(0)
+	var open, excess uint64
 	for _, v := range r.Variants {
-		open += v.Open
+		open, excess = open+v.Open, excess+v.Excess
+	}
+	if excess > 0 {
+		fmt.Fprintf(w, "\nleft out     %d outcomes of customers who answer far more often than others; --by-day has them\n", excess)
 	}
 	if open > 0 {
 		fmt.Fprintf(w, "\nopen         %d outcomes count when the reward windows of their decisions are over\n", open)

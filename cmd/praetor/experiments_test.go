@@ -36,3 +36,11 @@ func TestResultsWarnOfLateAnswers(t *testing.T) {
 		}
 	}
 }
+
+func TestResultsSayWhatWasLeftOut(t *testing.T) {
+	var out strings.Builder
+	err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Variants: []api.VariantResult{{Excess: 221}, {Excess: 402}}})
+	if want := "623 outcomes of customers who answer far more often"; err != nil || !strings.Contains(out.String(), want) {
+		t.Errorf("got %q, %v, want %q", out.String(), err, want)
+	}
+}

@@ -76,6 +76,3 @@ func RestoreBackup(f Founders, backup io.Reader) (*snapshot.Manifest, error) {
 // CheckRestored refuses a directory whose restore is not finished, as Open does. It is for
 // callers that write into the directory before Open.
 func CheckRestored(dataDir string) error { return datadir.CheckRestored(dataDir) }
-
-// Unused says that a data directory belongs to no node yet.
-func Unused(dir string) bool { return datadir.Unused(dir) }

@@ -148,7 +148,7 @@ func TestVotersOutsideThePeersAreReported(t *testing.T) {
 		{ID: "n1", Address: "a:1"}, {ID: "n2", Address: "b:1"}, {ID: "replica", Address: "c:1", Suffrage: raft.Nonvoter},
 	}}}
 	all := []Peer{{ID: "n1", Address: "a:1"}, {ID: "n2", Address: "b:1"}}
-	for peers, want := range []bool{false, true, false} {
+	for peers, want := range []bool{true, true, false} {
 		var log strings.Builder
 		cfg := Config{NodeID: "n1", Listen: "a:1", Peers: all[:peers]}
 		must(t, cfg.checkPeers(&from, zerolog.New(&log)))

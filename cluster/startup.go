@@ -158,8 +158,8 @@ func (c *Config) checkPeers(from *datadir.Start, log zerolog.Logger) error {
 	members := make(map[raft.ServerID]raft.ServerAddress)
 	for _, s := range from.Membership.Servers {
 		members[s.ID] = s.Address
-		if s.Suffrage == raft.Voter && len(c.Peers) > 0 && !slices.ContainsFunc(c.Peers, func(p Peer) bool { return p.ID == string(s.ID) }) {
-			log.Warn().Str("member", string(s.ID)).Msg("a voter is not in --peers: add it, or the listed nodes found a second cluster if they all lose their disks")
+		if s.Suffrage == raft.Voter && string(s.ID) != c.NodeID && len(c.Join) == 0 && !slices.ContainsFunc(c.Peers, func(p Peer) bool { return p.ID == string(s.ID) }) {
+			log.Warn().Str("member", string(s.ID)).Msg("a voter is not in --peers, and there is no --join: set one of them, or lost disks can make a second cluster")
 		}
 	}
 	// A node without a port has its id for an address. After a restore or a first start without

@@ -53,12 +53,6 @@ func bindIdentity(dir, nodeID string, alone bool) (*Owner, error) {
 	return owner, nil
 }
 
-// Unused says that a directory is absent, or belongs to no node yet.
-func Unused(dir string) bool {
-	_, err := readIdentity(dir)
-	return errors.Is(err, fs.ErrNotExist)
-}
-
 // readIdentity returns the node that a directory belongs to.
 func readIdentity(dir string) (*Owner, error) {
 	path := filepath.Join(dir, IdentityName)

@@ -69,9 +69,6 @@ func Start(ctx context.Context, config Config, log zerolog.Logger) (_ *App, err 
 	if err != nil {
 		return nil, err
 	}
-	if err := config.checkFounding(); err != nil {
-		return nil, err
-	}
 	leaveFiles(&httpConfig, openFiles(), log)
 	firstKey, err := config.bootstrapKey()
 	if err != nil {

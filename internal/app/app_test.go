@@ -353,24 +353,3 @@ func TestDecisionsFitASmallNode(t *testing.T) {
 		}
 	}
 }
-
-// A node alone gets a node port so that others can join. With these flags and a lost disk it must
-// not found a second cluster behind the same balancer.
-func TestTheFirstNodeFoundsNoSecondCluster(t *testing.T) {
-	config := defaults(t)
-	stop(t, start(t, config))
-	config.RaftListen = "127.0.0.1:0"
-	stop(t, start(t, config))
-
-	config.Data = t.TempDir()
-	for range 2 { // a service manager starts it again
-		a, err := Start(t.Context(), config, zerolog.Nop())
-		if err == nil {
-			stop(t, a)
-			t.Fatal("the node founded a new cluster")
-		}
-		if !strings.Contains(err.Error(), "--join") {
-			t.Errorf("Start() = %v, want it to ask for --join", err)
-		}
-	}
-}

@@ -40,17 +40,6 @@ func (c *Config) nodePort(cfg *cluster.Config) error {
 	return c.checkPlain(cfg)
 }
 
-// checkFounding refuses an empty data directory with a node port and nobody to ask. These are the
-// flags of the first node of a cluster that grew. With a lost disk it would found a second cluster,
-// and take writes behind the same balancer.
-func (c *Config) checkFounding() error {
-	if c.RaftListen == "" || len(c.Peers)+len(c.Join) > 0 || !cluster.Unused(c.Data) {
-		return nil
-	}
-	return fmt.Errorf("%s has no data, and the node has --raft-listen but neither --join nor --peers. If it was a member of a cluster, add --join with the node port of another member. "+
-		"To found a new cluster of this node alone, start it once without --raft-listen", c.Data)
-}
-
 // flagOf is the flag that sets a field of the cluster's configuration.
 var flagOf = map[string]string{
 	"node_id": "--node-id", "data_dir": "--data", "listen": "--raft-listen", "advertise": "--advertise",

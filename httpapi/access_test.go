@@ -119,6 +119,17 @@ func TestSandbox(t *testing.T) {
 	a.must(401, get, "/api/v1/me", s.Key, "")
 }
 
+// A tenant's idempotency key takes nothing from another tenant, or from the operator.
+func TestTheKeyOfASandboxDeletionIsNotShared(t *testing.T) {
+	a := startAPI(t)
+	for _, key := range []string{a.editor, a.stranger} {
+		var s struct{ TenantID string }
+		a.must(201, post, "/api/v1/sandboxes", key, "").into(t, &s)
+		a.must(204, remove, "/api/v1/sandboxes/"+s.TenantID, key, "", "Idempotency-Key: job-1")
+	}
+	a.must(201, post, "/api/v1/tenants", operatorKey, `{"id":"third","name":"Third"}`, "Idempotency-Key: job-1")
+}
+
 func TestKeysAndTenants(t *testing.T) {
 	a := startAPI(t)
 	r := a.must(201, post, "/api/v1/api-keys", a.admin, `{"name":"temp","role":"viewer","expiresAt":"2999-01-01T00:00:00Z"}`)

@@ -2696,7 +2696,7 @@ paths:
       tags: [administration]
       x-role: editor
       summary: Delete a sandbox with all that it has
-      description: The tenant that made it may, and its own admin.
+      description: The tenant that made it may, and its own admin. A repetition is 404, also with the same idempotency key.
       parameters:
         - {$ref: "#/components/parameters/TenantID"}
         - {$ref: "#/components/parameters/Tenant"}

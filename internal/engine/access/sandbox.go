@@ -74,6 +74,9 @@ func (s *Access) DeleteSandbox(ctx context.Context, w core.Write, id string) (co
 	if own := w.Principal.TenantID; err != nil || t.SandboxOf == "" || t.SandboxOf != own && t.ID != own {
 		return core.Receipt{}, decision.Errorf(decision.KindNotFound, "sandbox %q does not exist", id)
 	}
+	// Its key would be stored among the operator's, for all tenants. The id of a sandbox never
+	// returns, so a repetition is harmless without it.
+	w.IdempotencyKey, w.Fingerprint = "", 0
 	return s.DeleteTenant(ctx, w, id)
 }
 

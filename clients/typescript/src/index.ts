@@ -77,7 +77,8 @@ export interface Variant {
 
 type Method = "get" | "post" | "put" | "patch" | "delete";
 type Operation<P extends keyof paths, M extends Method> = M extends keyof paths[P] ? paths[P][M] : never;
-type Success<R> = { [S in keyof R]: S extends 200 | 201 | 202 ? (R[S] extends { content: { "application/json": infer J } } ? J : undefined) : never }[keyof R];
+type Text<A> = A extends { content: { "text/csv": unknown } } ? string : undefined;
+type Success<R> = { [S in keyof R]: S extends 200 | 201 | 202 ? (R[S] extends { content: { "application/json": infer J } } ? J : Text<R[S]>) : never }[keyof R];
 /** The answer to a method of a path. */
 export type Answer<P extends keyof paths, M extends Method> = Operation<P, M> extends { responses: infer R } ? Success<R> : never;
 /** The JSON body that a method of a path takes. */
@@ -91,6 +92,8 @@ interface Call {
   query?: Record<string, string | number | boolean> | undefined;
   /** A score changes nothing; an outcome has an idempotency key in its body. */
   kind?: "score" | "outcome";
+  /** A browser finishes the request even if its page is left. For small bodies only. */
+  keepalive?: boolean;
 }
 
 const FIRST_PAUSE = 0.1; // seconds; it doubles with every round over the nodes
@@ -193,6 +196,7 @@ export class Client {
       path: `/api/v2/optimizations/${encodeURIComponent(optimization)}/reward`,
       body: { token: variant.token, value },
       kind: "outcome",
+      keepalive: true, // the click that is rewarded often opens another page
     });
   }
 
@@ -224,9 +228,10 @@ export class Client {
     const index = call.kind === "score" ? this.#changed : this.#written;
     if (!write && index > 0) headers["X-Min-Index"] = String(index);
     const init: RequestInit = { method: call.method, headers };
+    if (call.keepalive) init.keepalive = true;
     if (call.body !== undefined) {
       headers["Content-Type"] = "application/json";
-      init.body = JSON.stringify(call.body);
+      init.body = JSON.stringify(call.body, plain);
     }
     const query = new URLSearchParams(Object.entries(call.query ?? {}).map(([k, v]) => [k, String(v)])).toString();
 
@@ -236,6 +241,7 @@ export class Client {
       this.#written = Math.max(this.#written, applied);
       if (call.kind !== "outcome") this.#changed = Math.max(this.#changed, applied);
     }
+    if (/ndjson|csv|xml/.test(response.headers.get("Content-Type") ?? "")) return text as T; // exports
     return (text ? JSON.parse(text) : undefined) as T;
   }
 
@@ -275,6 +281,12 @@ export class Client {
 
 function scorer(model: string | { family: string }): string {
   return typeof model === "string" ? `/api/v1/algorithm-models/${encodeURIComponent(model)}` : `/api/v1/families/${encodeURIComponent(model.family)}`;
+}
+
+/** JSON.stringify alone sends a set as {} and an infinite number as null: the engine would take both as missing. */
+function plain(name: string, value: unknown): unknown {
+  if (value === Infinity || value === -Infinity) throw new TypeError(`${name} is infinite, which JSON cannot say; replace it, by null for instance`);
+  return value instanceof Set ? [...value] : value;
 }
 
 /** 128 random bits. crypto.randomUUID is missing in pages without https. */

@@ -1,0 +1,29 @@
+// What the client gives to fetch, and makes of its answer.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Client } from "praetor-client";
+
+function answering(body, headers) {
+  const sent = [];
+  const fetch = async (_, init) => (sent.push(init), new Response(body, { headers }));
+  return { sent, client: new Client({ url: "http://n1.test", fetch }) };
+}
+
+test("a reward outlives its page", async () => {
+  const { sent, client } = answering("{}");
+  await client.reward("id", { token: "t" });
+  assert.equal(sent[0].keepalive, true);
+});
+
+test("a set is a list, and an infinite number is refused", async () => {
+  const { sent, client } = answering("{}");
+  await client.score("m", { tags: new Set(["a", "b"]), age: NaN });
+  assert.deepEqual(JSON.parse(sent[0].body).attributes, { tags: ["a", "b"], age: null });
+  await assert.rejects(client.score("m", { ratio: 1 / 0 }), /ratio is infinite/);
+});
+
+test("an answer in another format is text", async () => {
+  const lines = '{"a":1}\n{"a":2}\n';
+  const { client } = answering(lines, { "Content-Type": "application/x-ndjson" });
+  assert.equal(await client.request("get", "/api/v1/audit-logs/export"), lines);
+});

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from decimal import Decimal
 from itertools import repeat
 from typing import TYPE_CHECKING, Any
+from uuid import UUID
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -35,9 +36,13 @@ def plain(value: Any) -> Any:
     if hasattr(value, "isoformat"):  # datetime, date, pandas.Timestamp
         return value.isoformat()
     if hasattr(value, "tolist"):  # numpy's arrays and scalars
+        if str(getattr(value, "dtype", "")) == "datetime64[ns]":  # tolist makes numbers of these
+            value = value.astype("datetime64[us]")
         return plain(value.tolist())
     if isinstance(value, Decimal):
         return plain(float(value))
+    if isinstance(value, UUID):
+        return str(value)
     return value
 
 

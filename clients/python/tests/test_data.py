@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import uuid
 from pathlib import Path
 
 import lightgbm
@@ -48,6 +49,12 @@ def test_from_table_to_comparison(node: tuple[str, str], tmp_path: Path) -> None
     for line in out.splitlines()[1:3]:
         name, auc, *_ = line.split()
         assert best - 0.03 < float(auc) < best + 0.02, f"{name}: {auc}, the truth has {best}"
+
+
+def test_uuids_and_times_of_numpy_are_texts() -> None:
+    assert plain(uuid.UUID(int=1)) == "00000000-0000-0000-0000-000000000001"
+    at = pd.Timestamp("2026-03-14T06:00:00")
+    assert plain(np.array([at, "NaT"], dtype="datetime64[ns]")) == [plain(at), None]
 
 
 def test_missing_values_and_numpy_types(client: Client) -> None:

@@ -19,6 +19,15 @@ func TestToolServer(t *testing.T) {
 	if _, err := engine.Models.Create(ctx, api.NewModel{Key: "next", Name: "Next", ModelType: "contextual_bandit", Status: "active"}); err != nil {
 		t.Fatal(err)
 	}
+	byFee := api.NewModel{Key: "fee", Name: "Fee", ModelType: "logistic_regression", ModelState: json.RawMessage(`{"bias":0,"weights":{"fee":-1,"hour":1}}`)}
+	if _, err := engine.Models.Create(ctx, byFee); err != nil {
+		t.Fatal(err)
+	}
+	for offer, outcome := range map[string]string{"good": "accept", "bad": "dismiss"} {
+		if _, err := engine.Respond(ctx, api.Outcome{CustomerID: "C7", OfferID: offer, Outcome: outcome}); err != nil {
+			t.Fatal(err)
+		}
+	}
 	connect := func(role string) *mcp.ClientSession {
 		t.Helper()
 		here, there := mcp.NewInMemoryTransports()
@@ -40,6 +49,9 @@ func TestToolServer(t *testing.T) {
 		}
 		var got []string
 		for _, tool := range tools.Tools {
+			if schema, _ := json.Marshal(tool.InputSchema); tool.Name == "snooze_alert" && strings.Contains(string(schema), "look back") {
+				t.Errorf("snooze_alert: got %s, want days from now", schema)
+			}
 			if tool.Annotations == nil || !tool.Annotations.ReadOnlyHint {
 				got = append(got, tool.Name)
 			}
@@ -60,6 +72,12 @@ func TestToolServer(t *testing.T) {
 		{"monitoring", `{"model":"next","days":7}`, `"modelKey":"next"`, false},
 		{"alerts", `{}`, `"data"`, false},
 		{"offers", `{"days":3}`, `"total"`, false},
+		{"offers", `{"order":"worst"}`, `"offerId":"bad"`, false},
+		{"offers", `{"order":"oldest"}`, "responses", true},
+		{"offers", `{"cursor":"none"}`, "400", true},
+		{"rank", `{"model":"next","customer":"C7","offers":["a"]}`, `"customerId":"C7"`, false},
+		{"rank", `{"model":"fee","context":{"hour":9},"offers":["a"]}`, `"contribution":9`, false},
+		{"rank", `{"model":"fee","offers":["a","b"],"offerAttributes":{"b":{"fee":3}}}`, `"contribution":-3`, false},
 		{"experiments", `{}`, `"data"`, false},
 		{"rank", `{"model":"next","attributes":{"age":30},"offers":["a","b"]}`, `"offerId":"b"`, false},
 		{"experiment_results", `{"experiment":"none"}`, "none", true},

@@ -3,6 +3,7 @@
 package assistant
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -29,23 +30,28 @@ type (
 	experimentOnly struct {
 		Experiment string `json:"experiment" jsonschema:"the experiment's id"`
 	}
+	offerPage struct {
+		daysOnly
+		Order  string `json:"order,omitempty" jsonschema:"which offers come first: best (unless given), worst, responses or name"`
+		Cursor string `json:"cursor,omitempty" jsonschema:"pagination.cursor of the answer before, for the next offers"`
+	}
 	customerOffers struct {
 		modelOnly
-		Attributes map[string]any `json:"attributes,omitempty" jsonschema:"what is known of the customer, such as age or segment"`
-		Offers     []string       `json:"offers" jsonschema:"the ids of the offers to rank"`
+		Customer        string                    `json:"customer,omitempty" jsonschema:"the customer's id; without it the customer has no history"`
+		Attributes      map[string]any            `json:"attributes,omitempty" jsonschema:"what is known of the customer, such as age or segment"`
+		Context         map[string]any            `json:"context,omitempty" jsonschema:"what is known of the moment, such as the device"`
+		Offers          []string                  `json:"offers" jsonschema:"the ids of the offers to rank"`
+		OfferAttributes map[string]map[string]any `json:"offerAttributes,omitempty" jsonschema:"the attributes of the offers, by their ids"`
 	}
 	alertDays struct {
 		Alert string `json:"alert" jsonschema:"the alert's id"`
-		daysOnly
+		Days  int    `json:"days,omitempty" jsonschema:"for how many days from now, 1 to 90; 14 unless given"`
 	}
 )
 
-func (d daysOnly) days() int {
-	if d.Days == 0 {
-		return 14
-	}
-	return d.Days
-}
+const defaultDays = 14
+
+func (d daysOnly) days() int { return cmp.Or(d.Days, defaultDays) }
 
 // New returns the tools over an engine. Those that change something are only there for a role
 // that may; empty: for none. explain makes the text of an error.
@@ -65,8 +71,8 @@ func New(engine *client.Client, role, version string, explain func(error) string
 	addTool(s, "alerts", "What of the models needs attention, and since when.", func(ctx context.Context, _ noArguments) (any, error) {
 		return engine.Alerts.List(ctx, client.ListOptions{Limit: 100})
 	})
-	addTool(s, "offers", "What customers answered to each offer, whatever model decided, with intervals.", func(ctx context.Context, in daysOnly) (any, error) {
-		return engine.Offers(ctx, client.OfferQuery{Days: in.days()})
+	addTool(s, "offers", "What customers answered to each offer, whatever model decided, with intervals; previous has as many days before. An answer has 50 offers at most.", func(ctx context.Context, in offerPage) (any, error) {
+		return engine.Offers(ctx, client.OfferQuery{Days: in.days(), Order: in.Order, ListOptions: client.ListOptions{Cursor: in.Cursor}})
 	})
 	addTool(s, "experiments", "The A/B tests between models, the newest first.", func(ctx context.Context, _ noArguments) (any, error) {
 		return engine.Experiments.List(ctx, client.ListOptions{Limit: 100})
@@ -74,17 +80,17 @@ func New(engine *client.Client, role, version string, explain func(error) string
 	addTool(s, "experiment_results", "How the variants of an experiment do, and whether the difference is real.", func(ctx context.Context, in experimentOnly) (any, error) {
 		return engine.Experiments.Results(ctx, in.Experiment)
 	})
-	addTool(s, "rank", "Which offer a customer would get, and why. It leaves no trace.", func(ctx context.Context, in customerOffers) (any, error) {
-		set := api.OfferSet{CustomerAttributes: in.Attributes, Explain: true}
+	addTool(s, "rank", "Which offer a customer would get, and why. It leaves no trace. Give what the application sends: missing names the inputs that the ranking lacks.", func(ctx context.Context, in customerOffers) (any, error) {
+		set := api.OfferSet{CustomerID: in.Customer, CustomerAttributes: in.Attributes, Context: in.Context, Explain: true}
 		for _, id := range in.Offers {
-			set.Offers = append(set.Offers, api.Offer{ID: id})
+			set.Offers = append(set.Offers, api.Offer{ID: id, Attributes: in.OfferAttributes[id]})
 		}
 		return engine.ScoreOfferSet(ctx, in.Model, set, client.DryRun())
 	})
 	if slices.Contains([]string{"editor", "admin", "operator"}, role) {
 		addChange(s, "train", "Train a model on everything that is recorded. It waits for the end.", func(ctx context.Context, in modelOnly) (any, error) { return engine.Models.Train(ctx, in.Model) })
 		addChange(s, "snooze_alert", "Put an alert off for some days.", func(ctx context.Context, in alertDays) (any, error) {
-			return engine.Alerts.Snooze(ctx, in.Alert, in.days())
+			return engine.Alerts.Snooze(ctx, in.Alert, cmp.Or(in.Days, defaultDays))
 		})
 	}
 	if slices.Contains([]string{"admin", "operator"}, role) {

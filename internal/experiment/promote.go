@@ -20,7 +20,7 @@ type PromotionInput struct {
 // by 5 % of the champion's rate or more, with an AUC that is promoteThreshold
 // higher where both are known. Where the experiment has conversion values, the same test
 // must show that the challenger earns more. Late answers must not put that in doubt. Of several
-// the one with the highest rate, of equal ones the first.
+// the one that earns most or, without values, has the highest rate; of equal ones the first.
 func (d *Definition) Promote(r *Results, s PromotionInput) *VariantResult {
 	if !d.AutoPromote || r.SRM.Warning || d.Status != StatusActive || s.StartedAt == 0 ||
 		s.Now-max(s.StartedAt, r.CountedSince) < int64(d.PromoteAfterDays)*dayMillis {
@@ -32,11 +32,19 @@ func (d *Definition) Promote(r *Results, s PromotionInput) *VariantResult {
 		if v.Variant == Champion || v.Variant == Holdout || v.InDoubt() || !wins(v) || !earnsMore(v) || !d.gains(v.ModelID, s) {
 			continue
 		}
-		if best == nil || v.Rate > best.Rate {
+		if best == nil || merit(v) > merit(best) {
 			best = v
 		}
 	}
 	return best
+}
+
+// merit orders winners. All variants of an experiment have a value, or none has.
+func merit(v *VariantResult) float64 {
+	if v.Value != nil {
+		return v.Value.Mean
+	}
+	return v.Rate
 }
 
 // wins reports whether the variant is better by enough. A lift over nothing is

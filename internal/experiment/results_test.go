@@ -6,6 +6,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/praetor-engine/praetor/api"
 )
 
 // close allows for the rounding of a few operations, and of erfc and exp, whose
@@ -234,5 +236,18 @@ func TestPromote(t *testing.T) {
 		if results.CountedSince = start + 1; d.Promote(&results, s) != nil {
 			t.Errorf("%s: promoted before the new split has run for promoteAfterDays", c.name)
 		}
+	}
+}
+
+func TestOfSeveralWinnersTheOneThatEarnsMostIsPromoted(t *testing.T) {
+	d := Definition{Status: StatusActive, ChampionModelID: "m0", AutoPromote: true}
+	winner := func(id string, rate, mean float64) VariantResult {
+		better := Anytime{Conclusive: true, Lower: 0.01}
+		return VariantResult{Variant: id, ModelID: id, Rate: rate, Uplift: rate - 0.1, Anytime: better, Value: &api.VariantValue{Mean: mean, Anytime: &better}}
+	}
+	r := Results{Variants: []VariantResult{winner("often", 0.2, 7), winner("rich", 0.15, 14), winner("neither", 0.14, 6)}}
+	got := d.Promote(&r, PromotionInput{StartedAt: 1, Now: 2, AUC: func(string) (float64, bool) { return 0, false }})
+	if got == nil || got.ModelID != "rich" {
+		t.Errorf("got %+v, want rich", got)
 	}
 }

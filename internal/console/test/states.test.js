@@ -162,6 +162,32 @@ state("a test has no winner where rate and value disagree", async ({ api, says }
   await says("today", /Dear earns more/);
 });
 
+state("of several winners the one that earns most is offered, also after the end", async ({ api, says, click }) => {
+  const { id } = await experiment(api, { Old: 10, Often: 60, Rich: 40 }, 400, [10, 10, 30]);
+  await says(`tests/${id}`, /Rich is better, and you may stop/, /Often is better than the champion too \(60\.0\s% accepted, earns 6\.00\)/, /Make Rich the champion/);
+  await click("End the test");
+  await says("", /Ending does not make Rich the champion/);
+  await click("End the test");
+  await says("", /Rich is better\n/, /Old is still the champion/, /Make Rich the champion/);
+});
+
+state("a challenger that only earns more needs somebody, and a promotion shows its test", async ({ page, api, says, click }) => {
+  const { ids } = await experiment(api, { Old: 30, Dear: 30 }, 400, [10, 40]);
+  await page.reload();
+  await says("today", /To decide\s+Cards\s+Dear earns more; its rate is not decided/);
+  await says(`models/${ids[1]}`);
+  await click("Make champion");
+  await says("", /Dear earns more/, /earns 12\.00 against the champion's 3\.00/);
+});
+
+state("an offer that fell in the last days does not stand out", async ({ page, api, says }) => {
+  const answers = (offerId, n, rate, ago) => times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() }));
+  for (const of of [["star", 300, 40, 4], ["star", 100, 0, 0], ["plain", 1000, 10, 4], ["plain", 1000, 17, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });
+  await page.reload();
+  const text = await says("today", /Needs attention\s+[Ss]tar\s+Since yesterday 0\.0\s% of 100 were a yes, before it was 40\.0/, /star fell to 0\.0/);
+  assert.doesNotMatch(text, /star stands out|plain fell/);
+});
+
 state("a test has no loser where late answers could change that", async ({ api, says }) => {
   const { id, ids } = await experiment(api, { Old: 30, Slow: 5, Same: 30 }, 700, [], new Date(Date.now() - 86400e3).toISOString());
   // A value that follows the label of a decision that no node remembers is late.

@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { differ, interval, liftRange } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { differ, fellFrom, interval, liftRange, together } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -54,4 +54,15 @@ test("customers who return widen the range of an offer", () => {
   const count = { responses: 1000, positives: 200 }, other = { responses: 1000, positives: 250 };
   assert.deepEqual(interval({ ...count, designEffect: 10 }), interval({ responses: 100, positives: 20 }));
   assert.deepEqual([differ(count, other), differ({ ...count, designEffect: 10 }, other)], [true, false]);
+});
+
+test("an offer that has stopped working is found, and a steady one is not", (t) => {
+  const random = generator(9), draw = (responses, rate) => ({ responses, positives: Array.from({ length: responses }, random).filter((x) => x < rate).length });
+  const found = (daily, rate, now) => Array.from({ length: 500 }, () => {
+    const last = draw(2 * daily, now), rest = draw(5 * daily, rate);
+    return fellFrom({ responses: 7 * daily, positives: last.positives + rest.positives, previous: draw(7 * daily, rate) }, last, together(10));
+  }).filter(Boolean).length;
+  const got = { steady: found(10, 0.2, 0.2) + found(100, 0.2, 0.2), half: found(100, 0.2, 0.1), stopped: found(100, 0.2, 0) };
+  t.diagnostic(JSON.stringify(got));
+  assert.ok(got.steady === 0 && got.half <= 5 && got.stopped === 500);
 });

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { actIn, ahead, call, changed, follow, session, signIn, useChanges, useGet } from "./api";
 import { clock } from "./format";
 import { Answer, Identity, Panel, Problem, useRows, Waiting, type Me } from "./parts";
-import { Today, week } from "./today";
+import { sinceYesterday, Today, week } from "./today";
 import { Models } from "./models";
 import { Model } from "./model";
 import { Tests } from "./tests";
@@ -165,5 +165,5 @@ function view([page, id]: string[]) {
 
 takeKey();
 // The first figures need not wait for who asks. An operator's key, which has no tenant, is none of these.
-if (session.key) await ahead("v1/me", ...(route()[0] === "today" && session.key.startsWith("prk_") ? [week] : []));
+if (session.key) await ahead("v1/me", ...(route()[0] === "today" && session.key.startsWith("prk_") ? [week, sinceYesterday] : []));
 render(<App />, document.body);

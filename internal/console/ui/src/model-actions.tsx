@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { ApiError, call, refresh, useGet } from "./api";
 import { auc, field, num, pct } from "./format";
 import { Act, Dialog, Problem } from "./parts";
+import { conclusion, useNames } from "./verdict";
 
 const trained = (type: string): boolean => type !== "external_endpoint";
 
@@ -114,9 +115,20 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
     <Dialog title={`Make ${model.name} the champion?`} confirm={breaches ? "Make it the champion all the same" : `Make ${model.name} the champion`} danger={!!breaches} close={close} run={run}>
       <p>From now on all of <em>{model.family}</em> get it. {champion ? `${champion.name} becomes a challenger, and a test with it as the champion ends. You can make it the champion again.` : "The family has no champion now."}</p>
       <Compare models={[...(champion ? [{ id: champion.modelId, name: champion.name }] : []), model]} />
+      {champion && <Tested model={model} against={champion.modelId} />}
       {breaches && <ul>{breaches.map((b) => <li>{signal(b.signal)}: {b.value.toFixed(2)}, the limit is {b.threshold.toFixed(2)}</li>)}</ul>}
     </Dialog>
   );
+}
+
+/** The verdict of the last test of both models. The share of yes alone misses values and late answers. */
+function Tested({ model, against }: { model: any; against: string }) {
+  const tests = (useGet<any[]>("+v1/experiments").data ?? []).filter((e) => e.startedAt && e.championModelId === against && e.challengers.some((c: any) => c.modelId === model.id));
+  const last = tests.sort((a, b) => b.startedAt.localeCompare(a.startedAt))[0];
+  const results = useGet<any>(last ? `v1/experiments/${last.id}/results` : null).data, names = useNames(model.family);
+  if (!results) return null;
+  const verdict = conclusion(last, results, names);
+  return <p>From the test “{last.name}”: <strong>{verdict.answer}.</strong> {verdict.text}</p>;
 }
 
 function Compare({ models }: { models: { id: string; name: string }[] }) {

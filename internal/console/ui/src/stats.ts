@@ -68,6 +68,14 @@ export function change(days: Count[], earlier: Count): { days: number; before: C
   return found;
 }
 
+/** What an offer had before its last days, if its share has since surely fallen to less than half.
+ *  `week` includes these days. Less would not do: today's yeses may come in a batch at night. */
+export function fellFrom(week: Count & { previous: Count }, last: Count, z: number): Count | undefined {
+  const all = add([week, week.previous]);
+  const before = { responses: all.responses - contacts(last), positives: all.positives - last.positives, designEffect: week.designEffect };
+  return before.responses > 0 && interval(last, z)[1] < interval(before, z)[0] / 2 ? before : undefined;
+}
+
 /** Whether answers to an offer seem to get lost: it has no noes, or its share is surely less than half
  *  or more than twice of what it was. */
 function suspect(o: Count & { previous: Count }, z: number): boolean {

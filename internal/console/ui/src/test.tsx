@@ -23,12 +23,17 @@ function Experiment({ id }: { id: string }) {
     <div>
       <p class="back"><a href="#/tests">Tests</a></p>
       <Answer sub={<span><strong>{e.name}</strong><br />{period(e)}. {verdict?.text}</span>} actions={<Decide experiment={e} verdict={verdict} />}>{verdict?.answer ?? e.name}</Answer>
+      {unused(e, verdict, family) && <p>{family.champion.name} is still the champion, so nobody gets the winner.</p>}
       {e.promotion && !e.promotion.promoted && <p class="quiet">Its winner was not promoted by itself: {e.promotion.reason}</p>}
       <Panel title="Variants" note="how often each is accepted, with the range that chance explains" of={results}>{(d) => <Variants results={d} names={names} champion={family?.champion?.modelId} />}</Panel>
       {r && <Days results={r} names={names} />}
     </div>
   );
 }
+
+/** Whether a test has ended with a better challenger, and the champion has stayed. */
+const unused = (e: any, verdict: any, family: any): boolean =>
+  e.status === "completed" && !!verdict?.winner && verdict.winner.modelId !== e.championModelId && family?.champion?.modelId === e.championModelId;
 
 function period(e: any): string {
   if (!e.startedAt) return "Not started";
@@ -96,7 +101,7 @@ function Decide({ experiment: e, verdict }: { experiment: any; verdict: any }) {
   const open = e.status === "active" || e.status === "paused";
   return (
     <div class="actions">
-      {winner && open && <Act needs="admin" kind="main" onClick={() => setAsked("promote")}>Make {winner.name} the champion</Act>}
+      {winner && (open || unused(e, verdict, family.data)) && <Act needs="admin" kind="main" onClick={() => setAsked("promote")}>Make {winner.name} the champion</Act>}
       {e.status === "draft" && <Act needs="editor" kind="main" onClick={() => set("active")}>Start</Act>}
       {e.status === "active" && <Act needs="editor" onClick={() => setAsked("pause")}>Pause</Act>}
       {e.status === "paused" && <Act needs="editor" onClick={() => set("active")}>Go on</Act>}
@@ -109,6 +114,7 @@ function Decide({ experiment: e, verdict }: { experiment: any; verdict: any }) {
       {asked === "end" && <Dialog title={`End ${e.name}?`} confirm={noChampion ? "End it all the same" : "End the test"} danger={noChampion} close={close} run={() => call("PUT", path, { status: "completed" })}>
         {noChampion ? <p><em>{e.family}</em> has no champion outside this test. After it, requests to the family get an error and no score. An admin should first <a href={`#/models/${winner?.modelId ?? e.championModelId}`}>make a model the champion</a>.</p>
           : <p>From now on everybody gets {family.data ? <span>{family.data.champion.name}, the champion of <em>{e.family}</em></span> : "the champion of the family, if it has one"}.</p>}
+        {winner && !noChampion && <p><strong>Ending does not make {winner.name} the champion</strong>, though it is better. An admin can do that, also later.</p>}
         <p>The results stay; the test cannot go on.</p>
       </Dialog>}
     </div>

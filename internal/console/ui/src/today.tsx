@@ -6,7 +6,7 @@ import { base, useGet, useGets } from "./api";
 import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
-import { average, change, contacts, differ, interval, share, together, type Count } from "./stats";
+import { average, change, contacts, differ, fellFrom, interval, share, together, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { conclusion, ends, finding, mostResults } from "./verdict";
 
@@ -18,18 +18,32 @@ interface Offers {
   data: Offer[]; pagination: { total: number; hasMore: boolean; cursor: string | null };
 }
 /** What the first page begins with. */
-export const week = "v1/offers?days=7&limit=100";
+export const week = "v1/offers?days=7&limit=100", sinceYesterday = "v1/offers?days=2&limit=100&order=responses";
+
+interface Fall { offer: Offer; before: Count; since: Count }
+
+const same = (a: Offer, b: Offer): boolean => a.offerId === b.offerId && a.categoryId === b.categoryId;
+
+/** The offers that have stopped working. The share of a week hides that for days. */
+function useFalls(): Fall[] {
+  const all = useGet<Offers>(week).data, last = useGet<Offers>(sinceYesterday).data;
+  if (!all || !last) return [];
+  return all.data.flatMap((offer) => {
+    const since = last.data.find((o) => same(o, offer)), before = since && fellFrom(offer, since, together(all.pagination.total));
+    return since && before ? [{ offer, before, since }] : [];
+  });
+}
 
 export function Today() {
   const offers = useGet<Offers>(week);
-  const o = offers.data;
+  const o = offers.data, falls = useFalls(), winner = o && best(o, falls);
   const [drawn, setDrawn] = useState(false); // the answer comes first, a long table after it
   useEffect(() => { if (o) setDrawn(true); }, [!!o]);
   if (o && !o.total.responses && !o.previous.responses && !o.total.impressions) return <Empty />;
   return (
     <div>
       {offers.error && !o ? <Answer>What works, and what needs you</Answer> : !o ? <Waiting rows={2} /> : (
-        <Answer sub={<Compared {...o} />}>{o.total.responses ? `${pct(o.total.rate)} of ${plural(contacts(o.total), o.total.impressions > o.total.responses ? "impression" : "answer")} ${contacts(o.total) === 1 ? "was" : "were"} a yes${best(o) ? `, and ${best(o)!.name} stands out` : ""}` : "Nobody has answered for 7 days"}</Answer>
+        <Answer sub={<Compared {...o} />}>{o.total.responses ? `${pct(o.total.rate)} of ${plural(contacts(o.total), o.total.impressions > o.total.responses ? "impression" : "answer")} ${contacts(o.total) === 1 ? "was" : "were"} a yes${winner ? `, and ${winner.name} stands out` : ""}` : "Nobody has answered for 7 days"}</Answer>
       )}
       <div class="halves">
         <Needs />
@@ -51,9 +65,9 @@ function tone(o: Offer, all: Offers, mean: number): Tone {
   return all.pagination.total < 2 ? "" : lower > mean ? "more" : upper < mean ? "less" : "";
 }
 
-function best(all: Offers): Offer | undefined {
+function best(all: Offers, falls: Fall[]): Offer | undefined {
   const { mean, without } = average(all.total, all.data);
-  return all.data.find((o) => !without.includes(o) && tone(o, all, mean) === "more");
+  return all.data.find((o) => !without.includes(o) && !falls.some((f) => same(f.offer, o)) && tone(o, all, mean) === "more");
 }
 
 /** Whether the share is another than it was, since when, and because of which offers. */
@@ -85,7 +99,7 @@ const orders: [string, string][] = [["best", "accepted most, allowing for chance
 /** Offers by how often they are accepted. Colour is for what chance does not explain. */
 function Works() {
   const [order, setOrder] = useState("best");
-  const offers = useGet<Offers>(order === "best" ? week : `${week}&order=${order}`), first = useGet<Offers>(week).data;
+  const offers = useGet<Offers>(order === "best" ? week : `${week}&order=${order}`), first = useGet<Offers>(week).data, falls = useFalls();
   const [last, setLast] = useState<Offers>(); // while another order loads
   const shown = offers.data ?? last;
   useEffect(() => { if (offers.data) setLast(offers.data); }, [offers.data]);
@@ -93,7 +107,7 @@ function Works() {
   const { mean, without } = average((first ?? shown).total, (first ?? shown).data);
   // An offer with few answers has a range so wide that it would press the others together.
   const max = Math.min(niceMax(Math.max(...shown.data.map((o) => (contacts(o) >= 30 ? range(o, shown)[1] : o.rate ?? 0)), mean * 1.5)), 1);
-  const winner = first && best(first);
+  const winner = first && best(first, falls);
   return (
     <section>
       <div class="head">
@@ -118,13 +132,13 @@ function Works() {
 
 /** A hundred offers, and the next hundred for who asks for them. */
 function Rows({ offers, order, max, mean }: { offers: Offers; order: string; max: number; mean: number }) {
-  const [more, setMore] = useState(false);
+  const [more, setMore] = useState(false), falls = useFalls();
   const next = useGet<Offers>(more && offers.pagination.cursor ? `${week}&order=${order}&cursor=${encodeURIComponent(offers.pagination.cursor)}` : null);
   return (
     <Fragment>
       {offers.data.map((o) => (
         <tr key={o.offerId + "/" + o.categoryId}>
-          <th scope="row">{o.name} <small>{remark(o, offers, mean)}</small></th>
+          <th scope="row">{o.name} <small>{remark(o, offers, mean, falls)}</small></th>
           <td class="wide quiet">{o.categoryId}</td>
           <td class="n">{num(o.responses)}{o.impressions > o.responses && <small> of {num(o.impressions)} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
@@ -143,7 +157,9 @@ function moved(o: Offer, all: Offers) {
   return differ(o, o.previous, together(all.pagination.total)) ? points(o.rate - o.previous.rate!) : <span class="quiet">no clear change</span>;
 }
 
-function remark(o: Offer, all: Offers, mean: number): string {
+function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
+  const fall = falls.find((f) => same(f.offer, o));
+  if (fall) return `fell to ${pct(share(fall.since))} since yesterday`;
   // Doubts matter where they could move the rate out of its range.
   const d = o.doubts, n = contacts(o);
   if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";
@@ -154,7 +170,7 @@ function remark(o: Offer, all: Offers, mean: number): string {
   return "";
 }
 
-interface Need { mark: Mark; title: string; text: string; link: string; action: string; alerts?: any[] }
+interface Need { mark: Mark; title: string; text: string; link?: string; action?: string; alerts?: any[] }
 const urgency: Mark[] = ["critical", "decide", "warning", "info"];
 
 function Needs() {
@@ -167,7 +183,7 @@ function Needs() {
   const live: any[] = (optimizations.data?.optimizations ?? []).filter((o: any) => o.status === "live");
   const lifts = useGets(live.slice(0, mostResults).map((o) => `v2/optimizations/${o.id}/results`));
   const results = useGets(running.map((e) => `v1/experiments/${e.id}/results`));
-  const needs: Need[] = [];
+  const lately = useGet(sinceYesterday), needs: Need[] = ofFalls(useFalls());
   const members: any[] = (families.data ?? []).flatMap((f) => f.members.map((m: any) => ({ ...m, family: f.family })));
   const names = new Map<string, string>(members.map((m) => [m.modelId, members.some((o) => o.name === m.name && o.modelId !== m.modelId) ? `${m.name} (${m.family})` : m.name]));
   const later = (alerts.data ?? []).filter((a) => !due(a));
@@ -183,7 +199,7 @@ function Needs() {
     needs.push({ mark: "warning", title: "A training failed", text: j.error?.message ?? "The job says no reason.", link: `#/models/${j.modelId}`, action: "See the model" });
   }
   needs.sort((a, b) => urgency.indexOf(a.mark) - urgency.indexOf(b.mark));
-  const sources = [alerts, families, experiments, jobs, models, optimizations, ...results, ...lifts], complete = sources.every((s) => s.data);
+  const sources = [alerts, families, experiments, jobs, models, optimizations, lately, ...results, ...lifts], complete = sources.every((s) => s.data);
   const failed = sources.filter((s, i) => s.error && sources.findIndex((o) => o.error?.message === s.error!.message) === i); // each problem once
   return (
     <section>
@@ -191,7 +207,7 @@ function Needs() {
       {failed.map((s) => <Problem error={s.error!} again={() => sources.forEach((o) => o.error && o.again())} />)}
       {!sources.every((s) => s.data || s.error) ? <Waiting rows={3} /> : !needs.length ? complete && <p class="quiet">Nothing. No alert is due, no test waits for a decision, and no training failed.</p> : (
         <ul class="needs">
-          {needs.slice(0, 20).map((n) => <li><Marked as={n.mark} /><div><strong>{n.title}</strong><p>{n.text}</p></div><span class="does"><a href={n.link}>{n.action}<span class="sr">: {n.title}</span></a>{n.alerts && <Snooze alerts={n.alerts} />}</span></li>)}
+          {needs.slice(0, 20).map((n) => <li><Marked as={n.mark} /><div><strong>{n.title}</strong><p>{n.text}</p></div><span class="does">{n.link && <a href={n.link}>{n.action}<span class="sr">: {n.title}</span></a>}{n.alerts && <Snooze alerts={n.alerts} />}</span></li>)}
           {needs.length > 20 && <li><span />and {needs.length - 20} more</li>}
         </ul>
       )}
@@ -201,6 +217,16 @@ function Needs() {
       ))}</ul></details>}
     </section>
   );
+}
+
+/** One entry for all: a broken feed makes many offers fall. */
+function ofFalls(falls: Fall[]): Need[] {
+  if (!falls.length) return [];
+  const { offer, before, since } = falls[0], many = falls.length > 1;
+  return [{
+    mark: "warning", title: falls.length > 3 ? plural(falls.length, "offer") : list(falls.map((f) => f.offer.name)),
+    text: `Since yesterday ${pct(share(since))} of ${num(contacts(since))} were a yes, before it was ${pct(share(before))}.${many ? ` The figures are of ${offer.name}.` : ""} Check that the offer works and that its yeses arrive.`,
+  }];
 }
 
 function ofAlerts(alerts: any[], names: Map<string, string>): Need {

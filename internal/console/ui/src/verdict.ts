@@ -40,10 +40,11 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (r.mixedSplits) return { answer: "This test cannot be trusted", text: "It has counted over several splits. Start a new test with “praetor experiments create”.", decided: false, broken: !over };
   const name = (v: any): string => names.get(v.modelId) ?? v.variant;
   const are = (vs: any[]): string => `${list(vs.map(name))} ${vs.length > 1 ? "are" : "is"}`;
-  const [won, ...also] = challengers.filter((v: any) => agreed(v) > 0).sort((a: any, b: any) => b.rate - a.rate);
+  const [won, ...also] = challengers.filter((v: any) => agreed(v) > 0).sort((a: any, b: any) => (champion?.value ? b.value.mean - a.value.mean : b.rate - a.rate));
   const lost = challengers.filter((v: any) => agreed(v) < 0);
   const mixed = challengers.filter(disagreement).sort((a: any, b: any) => b.value.mean - a.value.mean);
   const earned = (vs: any[]): string => (champion?.value ? ` An answer earns ${list(vs.map((v) => amount(v.value.mean)))} against the champion's ${amount(champion.value.mean)}.` : "");
+  const figures = (v: any): string => `${pct(v.rate)} accepted${v.value ? `, earns ${amount(v.value.mean)}` : ""}`;
   const yesesOnly = champion?.value ? "" : " This counts yeses, not what they are worth.";
   const doubted = challengers.filter((v: any) => v.late?.warning);
   const others = (vs: any[]): string => vs.map((v) => ` ${name(v)} ${disagreement(v)}.`).join("") + (lost.length ? ` ${are(lost)} worse than the champion.` : "");
@@ -51,7 +52,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
       text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.` + earned([won]) +
-        (also.length ? ` ${are(also)} better than the champion too; the test does not say which of them is best.` : "") + others(mixed) +
+        (also.length ? ` ${are(also)} better than the champion too (${also.map(figures).join("; ")}); the test does not say which of them is best.` : "") + others(mixed) +
         (doubted.length ? ` Late answers could change the result of ${list(doubted.map(name))}.` : "") + yesesOnly,
     };
   }
@@ -64,9 +65,9 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (mixed.length) {
     const [v, ...rest] = mixed, shown = direction(v.value.anytime);
     return {
-      answer: `${name(v)} ${disagreement(v)}`, decided: shown !== 0 && direction(v.anytime) !== 0,
+      answer: `${name(v)} ${disagreement(v)}`, decided: shown !== 0,
       harmful: lost.length > 0 || mixed.some((m: any) => (direction(m.value.anytime) || direction(m.anytime)) < 0),
-      text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? " Decide by what matters to you." : " Let it run if the value matters to you."),
+      text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? " Decide by what matters to you. The page of a model has “Make champion”." : " Let it run if the value matters to you."),
     };
   }
   if (lost.length && lost.length === challengers.length) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + earned(lost) + yesesOnly, decided: true, winner: champion };

@@ -45,7 +45,7 @@ type Store struct {
 	mu      sync.RWMutex
 	bolt    *raftboltdb.BoltStore
 	unsafe  error         // set when it is not known which file a crash would leave
-	deletes atomic.Uint64 // calls of DeleteRange that have written
+	deletes atomic.Uint64 // transactions that have deleted entries
 	// rewriting is held by Rewrite. Close waits for it: afterwards the directory may be another process's.
 	rewriting sync.Mutex
 
@@ -309,26 +309,40 @@ func (s *Store) DeleteRange(from, to uint64) error {
 		return err
 	}
 	if to < last {
-		to = min(to, s.KeepAfter())
-		if to < from {
-			return nil
-		}
-	} else if applied := s.Applied(); from <= applied {
+		return s.compact(from, min(to, s.KeepAfter()))
+	}
+	if applied := s.Applied(); from <= applied {
 		err := RolledBack(fmt.Sprintf("replace the log from entry %d on", from), applied)
 		s.OnFail(err)
 		return err
 	}
-	s.cache.clear()
-	if err := s.write(func() error {
-		defer s.deletes.Add(1)
-		return s.bolt.DeleteRange(from, to)
-	}); err != nil {
+	if err := s.delete(from, to); err != nil {
 		return err
 	}
-	if to >= last {
-		s.Roster.truncated(from)
+	s.Roster.truncated(from)
+	return nil
+}
+
+// compactStep is how many entries one transaction deletes. Appends wait for it, and it reads
+// pages that may not be in memory any more.
+const compactStep = 256
+
+// compact deletes from the front, so after a crash between two steps the log has no gap.
+func (s *Store) compact(from, to uint64) error {
+	for ; from <= to; from += compactStep {
+		if err := s.delete(from, min(from+compactStep-1, to)); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+func (s *Store) delete(from, to uint64) error {
+	s.cache.clear()
+	return s.write(func() error {
+		defer s.deletes.Add(1)
+		return s.bolt.DeleteRange(from, to)
+	})
 }
 
 // RolledBack is the error of a leader that wants this node to lose what it has applied.

@@ -77,6 +77,24 @@ func TestDamageFoundWhileRunning(t *testing.T) {
 	}
 }
 
+// Appends wait for one step of a compaction, not for the whole.
+func TestCompactionGoesInSteps(t *testing.T) {
+	logs, err := Open(t.TempDir(), false)
+	must(t, err)
+	defer logs.Close()
+	var all []*raft.Log
+	for i := range uint64(3 * compactStep) {
+		all = append(all, &raft.Log{Index: i + 1, Term: 1})
+	}
+	must(t, logs.StoreLogs(all))
+	const kept = 2*compactStep + 2
+	logs.KeepAfter = func() uint64 { return kept - 1 }
+	must(t, logs.DeleteRange(1, kept+5))
+	if first, err := logs.FirstIndex(); err != nil || first != kept || logs.deletes.Load() != 3 {
+		t.Errorf("got a log from %d, %v, after %d transactions, want from %d after 3", first, err, logs.deletes.Load(), kept)
+	}
+}
+
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {

@@ -87,9 +87,12 @@ func (w *Watchdog) StoreLogs(logs []*raft.Log) error {
 	})
 }
 
-// DeleteRange implements raft.LogStore.
+// DeleteRange implements raft.LogStore. A compaction is not watched: it gives way to appends, and may
+// take long on a healthy disk. If it hangs, the next append does too.
 func (w *Watchdog) DeleteRange(from, to uint64) error {
-	defer w.watch("delete")()
+	if last, err := w.LastIndex(); err != nil || to >= last {
+		defer w.watch("delete")()
+	}
 	return w.LogStore.DeleteRange(from, to)
 }
 

@@ -232,20 +232,28 @@ def score(
     return Score.read((yield from session.call("POST", _scorer(model, family, "/score"), body, scores=True)))
 
 
-def score_frame(session: Session, /, model: str, frame: pd.DataFrame, *, offer: str | None = OFFER) -> Steps[pd.DataFrame]:
+def score_frame(
+    session: Session, /, model: str, frame: pd.DataFrame, *, customer: str | None = None, offer: str | None = OFFER
+) -> Steps[pd.DataFrame]:
     """Scores the rows of a DataFrame. The answer has its index and a column `score`.
 
     offer names the column of offers: `offerId`, if there is one, unless another is
     named. With None each column is an attribute. A column of another name than `offerId`
     is an attribute too: a model that was trained elsewhere knows the offer by that name.
+
+    customer names the column of customers, which is then no attribute. Without it each
+    row is an unknown customer without a history.
     """
     import pandas as pd
 
     results: list[JSON] = []
+    customers = ids(frame[customer]) if customer else [None] * len(frame)
+    if customer:
+        frame = frame.drop(columns=customer)
     attributes, offers = without_offers(frame, offer)
     if offer != OFFER:
         attributes = frame
-    requests = (_given(attributes=row, offerId=shown) for row, shown in zip(rows(attributes), offers))
+    requests = (_given(attributes=row, customerId=who, offerId=shown) for row, who, shown in zip(rows(attributes), customers, offers))
     for chunk in chunks(requests, ROWS_OF_A_BATCH):
         answer = yield from session.call("POST", _model(model, "/score-batch"), {"rows": chunk}, scores=True)
         for result in answer["results"]:
@@ -380,9 +388,10 @@ def compare(
     target: str,
     positive: Any = True,
     *,
+    customer: str | None = None,
     offer: str | None = OFFER,
 ) -> Steps[pd.DataFrame]:
-    """AUC, log-loss and Brier score of models on the rows of a DataFrame; offer is as in score_frame.
+    """AUC, log-loss and Brier score of models on the rows of a DataFrame; customer and offer are as in score_frame.
 
     Bandits are judged by the success rates that they expect; their scores are random draws.
     """
@@ -392,27 +401,30 @@ def compare(
 
     success = labels(frame, target, positive)
     inputs = frame.drop(columns=target)
+    offers = list(without_offers(inputs, offer)[1])
     table = {}
     for name in models:
-        scores = yield from score_frame(session, name, inputs, offer=offer)
+        scores = yield from score_frame(session, name, inputs, customer=customer, offer=offer)
         rates = scores["expected"].fillna(scores["score"]) if "expected" in scores else scores["score"]
-        if "expected" not in scores:
-            offers = list(without_offers(inputs, offer)[1])
-            arms = yield from _rates_of_arms(session, name, {o for o in offers if o})
-            rates = pd.Series([arms.get(o or "", score) for o, score in zip(offers, rates)], index=rates.index)
+        if "expected" not in scores and any(offers):
+            kind = (yield from session.call("GET", _model(name)))["modelType"]
+            if kind in ("thompson_bandit", "epsilon_greedy"):
+                arms = yield from _rates_of_arms(session, name, {o for o in offers if o})
+                rates = pd.Series([arms.get(o or "", score) for o, score in zip(offers, rates)], index=rates.index)
+            elif kind == "neural_cf" and not customer:
+                warnings.warn(f"{name} knows customers only by their ids, and is judged without them; name their column with customer=", stacklevel=2)
         table[name] = evaluate(success, rates)
     return pd.DataFrame.from_dict(table, orient="index")
 
 
 def _rates_of_arms(session: Session, model: str, offers: set[str]) -> Steps[dict[str, float]]:
-    """What a bandit without inputs expects of each offer; only its rankings say that. Empty for other models."""
+    """What a bandit without inputs expects of each offer; only its rankings say that."""
     rates: dict[str, float] = {}
-    if offers and (yield from session.call("GET", _model(model)))["modelType"] in ("thompson_bandit", "epsilon_greedy"):
-        for offer in offers:
-            body = {"offers": [{"id": offer}]}
-            ranked = yield from session.call("POST", _model(model, "/score-offer-set"), body, query={"dryRun": True}, scores=True)
-            if "expected" in ranked["scores"][0]:
-                rates[offer] = ranked["scores"][0]["expected"]
+    for offer in offers:
+        body = {"offers": [{"id": offer}]}
+        ranked = yield from session.call("POST", _model(model, "/score-offer-set"), body, query={"dryRun": True}, scores=True)
+        if "expected" in ranked["scores"][0]:
+            rates[offer] = ranked["scores"][0]["expected"]
     return rates
 
 

@@ -135,6 +135,24 @@ def test_offers_have_a_column(client: Client) -> None:
         client.score_frame("attribute", rows, offer="shown")
 
 
+def test_customers_have_a_column(client: Client) -> None:
+    """Only the id says which offer a customer likes."""
+    client.create_model("tastes", "neural_cf", family="tastes")
+    frame = pd.DataFrame([(who, f"taste-{offer}", who % 2 == offer) for who in range(10) for offer in (0, 1)], columns=["who", "offerId", "y"])
+    client.record(pd.concat([frame] * 100), "y", customer="who", model="tastes")
+    client.train("tastes")
+    with pytest.warns(UserWarning, match="customer="):
+        assert client.compare(["tastes"], frame, "y").auc["tastes"] == 0.5
+    alone = [client.score("tastes", customer=row.who, offer=row.offerId).score for row in frame.itertuples()]
+    assert len(set(alone)) > 2
+    assert client.score_frame("tastes", frame, customer="who")["score"].tolist() == alone
+    assert client.compare(["tastes"], frame, "y", customer="who").auc["tastes"] == pytest.approx(roc_auc_score(frame["y"], alone))
+
+    # As in record, the column is no attribute then.
+    client.create_model("who", "logistic_regression", modelState={"bias": 0, "weights": {"who": 1}})
+    assert set(client.score_frame("who", frame, customer="who")["score"]) == {0.5}
+
+
 def test_comparison_has_the_metrics_of_sklearn(client: Client, calls: pd.DataFrame) -> None:
     client.create_model("euribor", "logistic_regression", modelState={"bias": 0.5, "weights": {"euribor3m": -1}})
     got = client.compare(["euribor"], calls, "y", "yes").loc["euribor"]

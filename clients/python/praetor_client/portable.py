@@ -112,7 +112,7 @@ def _fold(
             column = {value: 0.0 if n == dropped else left.pop(0) for n, value in enumerate(values)}
             for value in column:
                 if not isinstance(value, str) and value is not None and value == value:
-                    raise NotPortable(f"{field} has the category {value!r}: categories must be text")
+                    raise NotPortable(f"{field} has the category {value}: categories must be text; fit and score with astype(str)")
             # A missing value counts as the imputer's, or has a category of its own (NaN or None).
             if imputer is not None:
                 missing = column.get(imputer.statistics_[i], 0.0)

@@ -201,6 +201,11 @@ def test_what_cannot_be_carried_is_refused(client: Client, calls: pd.DataFrame) 
     with pytest.raises(NotPortable, match="RandomForestClassifier.*external_endpoint"):
         client.from_sklearn(forest, calls[NUMBERS], "forest")
 
+    flags = pd.DataFrame({"young": calls["age"] < 30})
+    encoded = make_pipeline(OneHotEncoder(), LogisticRegression()).fit(flags, calls["y"])
+    with pytest.raises(NotPortable, match=r"young has the category False: .*astype\(str\)"):
+        client.from_sklearn(encoded, flags, "flags")
+
     # A model that scores otherwise than its weights say is found by its scores.
     class Shifted(LogisticRegression):
         def predict_proba(self, X: pd.DataFrame) -> np.ndarray:

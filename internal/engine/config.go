@@ -193,10 +193,10 @@ func (c *Config) clusterConfig() cluster.Config {
 	return cfg
 }
 
-// level returns the level that the cluster is to have, of a node that has been up for a
-// while: a new cluster has its build's level at once, another after the rollback window.
-func (c *Config) level(have *catalogue.Settings, up time.Duration) uint8 {
-	if have.Pepper != "" && up < c.RollbackWindow {
+// level returns the level that the cluster is to have, some time after all members got this
+// build: a new cluster has its build's level at once, another after the rollback window.
+func (c *Config) level(have *catalogue.Settings, sinceUpgrade time.Duration) uint8 {
+	if have.Pepper != "" && sinceUpgrade < c.RollbackWindow {
 		return have.Level
 	}
 	return max(have.Level, command.Level)

@@ -70,3 +70,26 @@ func TestTheBuildBeforeCanTakeOverWithinTheRollbackWindow(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRollbackWindowBeginsWithTheLastMember(t *testing.T) {
+	var upgrade upgradeEnd
+	start := time.Now()
+	for _, step := range []struct {
+		after, age time.Duration
+		least      uint8
+		ends       bool
+	}{
+		{0, 0, command.Level - 1, false},
+		{24 * time.Hour, 0, command.Level - 1, false}, // the leader was tried out for a day
+		{25 * time.Hour, 0, command.Level, true},
+		{25*time.Hour + time.Minute, time.Minute, command.Level, false},
+		{25*time.Hour + 2*time.Minute, 0, command.Level - 1, false}, // a member went back
+		{48 * time.Hour, 0, command.Level, true},
+		{49 * time.Hour, time.Hour, command.Level, false},
+	} {
+		now := start.Add(step.after)
+		if ends := upgrade.observe(step.least, now); ends != step.ends || upgrade.age(now) != step.age {
+			t.Errorf("after %v: got the end %t, %v ago; want %t, %v", step.after, ends, upgrade.age(now), step.ends, step.age)
+		}
+	}
+}

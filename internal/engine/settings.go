@@ -21,16 +21,40 @@ const settingsInterval = 20 * time.Millisecond
 // level.
 const levelInterval = time.Second
 
+// upgradeEnd is when a leader saw that all members have its build's level. The rollback window
+// counts from there: the leader itself may have had the new build for days.
+type upgradeEnd struct{ at time.Time }
+
+// observe takes the lowest level of the members' builds, and reports whether the upgrade ends now.
+func (u *upgradeEnd) observe(least uint8, now time.Time) (ends bool) {
+	if least < command.Level {
+		u.at = time.Time{}
+	} else if ends = u.at.IsZero(); ends {
+		u.at = now
+	}
+	return ends
+}
+
+// age is 0 until the upgrade has ended.
+func (u *upgradeEnd) age(now time.Time) time.Duration {
+	if u.at.IsZero() {
+		return 0
+	}
+	return now.Sub(u.at)
+}
+
 // replicateSettings proposes the replicated settings once: with a new pepper in a new
 // cluster, else when the leader's configuration has other limits, or its build a new
 // level that all members know.
 func (e *Engine) replicateSettings(ctx context.Context) {
-	start := time.Now()
+	var upgrade upgradeEnd
 	tick := time.NewTicker(settingsInterval)
 	defer tick.Stop()
 	for {
-		if e.Node.IsLeader() && e.Node.Ready() == nil {
-			done, err := e.proposeSettings(ctx, time.Since(start))
+		if !e.Node.IsLeader() {
+			upgrade = upgradeEnd{} // a follower does not see a member go back
+		} else if e.Node.Ready() == nil {
+			done, err := e.proposeSettings(ctx, upgrade.age(time.Now()))
 			if done {
 				return
 			}
@@ -38,6 +62,9 @@ func (e *Engine) replicateSettings(ctx context.Context) {
 				e.Log.Warn().Err(err).Msg("cannot propose the settings; trying again")
 			} else {
 				tick.Reset(levelInterval)
+				if least, err := e.Node.MinLevel(ctx); err == nil && upgrade.observe(least, time.Now()) && e.Node.Level() < command.Level {
+					e.Log.Info().Time("until", upgrade.at.Add(e.config.RollbackWindow)).Msg("all members have the new build: the rollback window begins")
+				}
 			}
 		}
 		select {
@@ -51,7 +78,7 @@ func (e *Engine) replicateSettings(ctx context.Context) {
 // proposeSettings is done when the settings are what this node wants. Without an error
 // it is not within the rollback window, and while some member's build is older or does not
 // answer.
-func (e *Engine) proposeSettings(ctx context.Context, up time.Duration) (done bool, err error) {
+func (e *Engine) proposeSettings(ctx context.Context, sinceUpgrade time.Duration) (done bool, err error) {
 	e.Machine.RLock()
 	have := e.Machine.Catalogue.Settings()
 	e.Machine.RUnlock()
@@ -62,7 +89,7 @@ func (e *Engine) proposeSettings(ctx context.Context, up time.Duration) (done bo
 		pepper = hex.EncodeToString(raw)
 	}
 	want := e.config.settings(pepper)
-	want.Level = e.config.level(&have, up)
+	want.Level = e.config.level(&have, sinceUpgrade)
 	if e.dropWaits.Load() {
 		want.Keep(&have)
 	}

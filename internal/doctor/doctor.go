@@ -33,7 +33,7 @@ func isZero(v float64, _ client.NodeMetrics) bool { return v == 0 }
 
 // symptoms are the conditions of the alerts in deploy/prometheus that one request shows.
 var symptoms = []symptom{
-	{"praetor_leader_known", isZero, Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", "bring back the nodes that are down, or the network between their node ports; only when the disks of most voters are lost for good: praetor cluster recover"}},
+	{"praetor_leader_known", isZero, Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", "ask another node too: this one may be cut off alone. Bring back the nodes that are down, or the network between their node ports; only when the disks of most voters are lost for good: praetor cluster recover"}},
 	{"praetor_ready", isZero, Ailment{"praetornodenotready", "the node takes no traffic", "GET /readyz says why"}},
 	{"praetor_replica_diverged", above(0), Ailment{"praetorreplicadiverged", "the node's state differs from that of most nodes", "replace the node"}},
 	{"praetor_disk_full", above(0), Ailment{"praetordiskfull", "the disk is full: no writes", "make room; the node goes on by itself"}},
@@ -46,7 +46,7 @@ var symptoms = []symptom{
 		started, known := m["process_start_time_seconds"]
 		return v == 0 && known && float64(time.Now().Unix())-started > 3600
 	}, Ailment{"praetorbackupfails", "--backup-dir has no backup of this cluster", "look at the log of the node that leads; all nodes need the same place"}},
-	{"praetor_backups_foreign", above(0), Ailment{"foreign-backups", "--backup-dir has backups of another cluster, from before a restore or a recovery, or of an older build", "if this cluster began empty by mistake, restore one; else move or delete them, as --backup-keep does not"}},
+	{"praetor_backups_foreign", above(0), Ailment{"foreign-backups", "--backup-dir has backups of another cluster, from before a restore or a recovery, or of an older build", "if this cluster began empty by mistake, restore one; else move or delete them once it has enough of its own, as --backup-keep does not"}},
 	{"praetor_lake_failing", above(0), Ailment{"praetorlakelags", "the lake cannot be written", "the node's log says why"}},
 	{"praetor_lake_lag_seconds", above(3600), Ailment{"praetorlakelags", "the lake does not have the last hour", "look at the log of the node that leads"}},
 	{"praetor_certificates_unusable", above(0), Ailment{"praetorcertificateunusable", "the files of a certificate cannot be used", "the node's log says why; mend them before the node restarts"}},
@@ -101,6 +101,7 @@ func appendExpiry(found []Ailment, which string, ends time.Time) []Ailment {
 // problems sorts the problems of members by the words in them; the first that fits counts. A
 // member sends only a text, which a person can still read if it fits none but the last.
 var problems = []struct{ words, runbook, do string }{
+	{" is before ", "praetorclockwrong", "its certificate is not valid yet: check the clock of the node that you asked, and of the machine that made the certificate"},
 	{"certificate", "renew-certificates", "check the certificates of both nodes, and their CA"},
 	{"belongs to another cluster", "two-clusters", "find out which nodes have your data, and stop the others"},
 	{"with other data", "replace-a-node", "start it with its own data directory, or replace the node"},

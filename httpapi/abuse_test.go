@@ -155,3 +155,25 @@ func TestSandboxesEndWithTheirTenant(t *testing.T) {
 	access.EndSandboxes(t.Context(), decision.TimeOf(time.Now()))
 	a.must(401, get, "/api/v1/me", sandbox.Key, "")
 }
+
+func TestANewTenantInheritsNoSandbox(t *testing.T) {
+	a := startAPI(t)
+	const sandboxes, ofAcme = "/api/v1/sandboxes", "X-Tenant-Id: acme"
+	var old, own struct{ TenantID, Key string }
+	a.must(201, post, sandboxes, operatorKey, "", ofAcme).into(t, &old) // it has no maker's key to end with
+	a.must(204, remove, "/api/v1/tenants/acme", operatorKey, "")
+	a.must(201, post, "/api/v1/tenants", operatorKey, `{"id":"acme","name":"Another"}`)
+	a.must(201, post, sandboxes, operatorKey, "", ofAcme).into(t, &own)
+
+	a.must(401, get, "/api/v1/me", old.Key, "")
+	var list struct{ Data []struct{ ID string } }
+	a.must(200, get, sandboxes, operatorKey, "", ofAcme).into(t, &list)
+	if len(list.Data) != 1 || list.Data[0].ID != own.TenantID {
+		t.Errorf("got the sandboxes %v, want only %s", list.Data, own.TenantID)
+	}
+	access := a.Server.engine.Access
+	if access.EndSandboxes(t.Context(), decision.TimeOf(time.Now())); access.TenantExists(old.TenantID) {
+		t.Error("the sandbox of the deleted tenant is not deleted")
+	}
+	a.must(200, get, "/api/v1/me", own.Key, "")
+}

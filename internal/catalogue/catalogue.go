@@ -215,7 +215,7 @@ func (c *Catalogue) Tenants(sandboxesOf string, after uint64, limit int) (items 
 	if sandboxesOf != "" {
 		all = map[string]*tenant{}
 		for id, t := range c.tenants {
-			if t.SandboxOf == sandboxesOf {
+			if t.SandboxOf == sandboxesOf && c.parent(&t.Tenant) != nil {
 				all[id] = t
 			}
 		}
@@ -295,12 +295,21 @@ func (c *Catalogue) Key(tenantID, id string) (Key, bool) {
 }
 
 // Orphaned reports whether a sandbox has lost the tenant or the key that made it.
-func (s *Sandbox) Orphaned(c *Catalogue) bool {
-	if s.SandboxOf == "" {
+func (t *Tenant) Orphaned(c *Catalogue) bool {
+	if t.SandboxOf == "" {
 		return false
 	}
-	of := c.tenants[s.SandboxOf]
-	return of == nil || s.MadeBy != "" && of.keys[s.MadeBy] == nil
+	of := c.parent(t)
+	return of == nil || t.MadeBy != "" && of.keys[t.MadeBy] == nil
+}
+
+// parent returns the tenant that made a sandbox, nil if it was deleted. A tenant that is younger
+// than the sandbox only has the same id.
+func (c *Catalogue) parent(sandbox *Tenant) *tenant {
+	if of := c.tenants[sandbox.SandboxOf]; of != nil && of.Ordinal < sandbox.Ordinal {
+		return of
+	}
+	return nil
 }
 
 // Principals returns the owner of every key by its hash. The keys of a sandbox end with it, also

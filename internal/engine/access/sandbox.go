@@ -83,7 +83,7 @@ func (s *Access) DeleteSandbox(ctx context.Context, w core.Write, id string) (co
 // EndSandboxes deletes the sandboxes that are over.
 func (s *Access) EndSandboxes(ctx context.Context, now decision.Time) {
 	for id, t := range s.Machine.Directory.Tenants() {
-		if t.SandboxOf == "" || now < t.ExpiresAt && !s.orphaned(&t.Sandbox) {
+		if t.SandboxOf == "" || now < t.ExpiresAt && !s.orphaned(&t) {
 			continue
 		}
 		if _, err := s.DeleteTenant(ctx, core.Write{}, id); err != nil {
@@ -92,7 +92,7 @@ func (s *Access) EndSandboxes(ctx context.Context, now decision.Time) {
 	}
 }
 
-func (s *Access) orphaned(sandbox *catalogue.Sandbox) bool {
+func (s *Access) orphaned(sandbox *catalogue.Tenant) bool {
 	s.Machine.RLock()
 	defer s.Machine.RUnlock()
 	return sandbox.Orphaned(s.Machine.Catalogue)

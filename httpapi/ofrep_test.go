@@ -253,3 +253,31 @@ func TestFlagsWithoutAKeyCountForEachOptimization(t *testing.T) {
 	evaluate(429, ids[1], ids[2])
 	evaluate(200, ids[1])
 }
+
+func TestALimitedKeyTakesNoFlagOfOthers(t *testing.T) {
+	a := startAPI(t)
+	named := func(name string) string {
+		return a.optimization(strings.Replace(fmt.Sprintf(pageBody, "mab", 0), "Signup page", name, 1)).ID
+	}
+	rename := func(status int, key, id, name string) {
+		t.Helper()
+		a.must(status, patch, "/api/v2/optimizations/"+id, key, fmt.Sprintf(`{"name":%q}`, name))
+	}
+	named("Checkout")
+	a.must(200, patch, "/api/v2/optimizations/"+named("Old"), a.editor, `{"status":"archived"}`)
+	for _, family := range []string{"cards", "loans"} {
+		a.create(fmt.Sprintf(`{"key":%[1]q,"name":%[1]q,"family":%[1]q,"modelType":"thompson_bandit"}`, family))
+	}
+	own, second := named("Own"), named("Second")
+	var team struct{ Key string }
+	a.must(201, post, "/api/v1/api-keys", a.admin, fmt.Sprintf(`{"name":"team","role":"editor","families":["cards"],"optimizations":[%q,%q]}`, own, second)).into(t, &team)
+
+	for _, name := range []string{"Checkout", "Old", "loans"} {
+		rename(403, team.Key, own, name)
+	}
+	for _, name := range []string{"Second", "cards", "Free"} {
+		rename(200, team.Key, own, name)
+	}
+	rename(200, a.editor, own, "Checkout")
+	rename(200, team.Key, own, "Checkout") // no change
+}

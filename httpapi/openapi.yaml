@@ -3388,6 +3388,7 @@ paths:
         Of a `completed` optimization everyone gets the winner of their context; an `archived` one serves nothing (409) until it is `live` again.
         Completing is 409 if there are observations and the model was never trained.
         Another `model_type`, `training_data_config` or `excluded_combinations` is 400.
+        A limited key cannot give it the name of a family or an optimization that the key may not use (403).
       parameters:
         - {$ref: "#/components/parameters/OptimizationID"}
         - {$ref: "#/components/parameters/Tenant"}

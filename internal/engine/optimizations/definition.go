@@ -47,6 +47,11 @@ func (s *Optimizations) Update(ctx context.Context, w core.Write, id string, c *
 	if err := c.Check(); err != nil {
 		return nil, core.Receipt{}, err
 	}
+	if c.Name != nil && w.Principal.Scope != nil {
+		if err := s.checkRename(ctx, &w.Principal, id, *c.Name); err != nil {
+			return nil, core.Receipt{}, err
+		}
+	}
 	if c.Status != nil && *c.Status == optimization.Completed {
 		if err := s.checkWinner(ctx, w.Principal.TenantID, id); err != nil {
 			return nil, core.Receipt{}, err
@@ -61,6 +66,26 @@ func (s *Optimizations) latest(ctx context.Context, tenant, id string) (*machine
 		return nil, err
 	}
 	return s.Machine.Directory.Optimization(tenant, id)
+}
+
+// checkRename refuses a limited key the name of a family or an optimization that it may not use.
+// Flags are found by name: its optimization would answer the applications of others.
+func (s *Optimizations) checkRename(ctx context.Context, by *core.Principal, id, name string) error {
+	rt, err := s.latest(ctx, by.TenantID, id)
+	if err != nil || rt.Record().Name == name {
+		return err
+	}
+	s.Machine.RLock()
+	_, noFamily := s.Machine.Catalogue.Family(by.TenantID, name)
+	s.Machine.RUnlock()
+	taken := noFamily == nil && !by.Scope.HasFamily(name)
+	for _, other := range append(s.Live(by.TenantID, name), s.Archived(by.TenantID, name)...) {
+		taken = taken || !by.Scope.HasOptimization(other)
+	}
+	if taken {
+		return decision.Errorf(decision.KindForbidden, "the name %q is that of a family or an optimization that the key may not use; choose another", name)
+	}
+	return nil
 }
 
 // checkWinner refuses to complete an optimization that has observations and was never trained:

@@ -3,6 +3,7 @@ package outcomes
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -36,9 +37,9 @@ var errAmbiguous = &decision.Error{Kind: decision.KindConflict, Reason: "decisio
 // join completes outcomes by their decisions: what an outcome brings itself wins. It returns
 // the errors of those that may not have the decision; they are left as they are.
 func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Principal, outcomes []machine.OutcomeInput) (refused map[*decision.Outcome]error) {
-	scope := by.Scope
+	scope, trials := by.Scope, s.trialsOf(t.ID, by.Scope)
 	take := func(q *search) {
-		if err := q.take(scope); err != nil {
+		if err := s.take(q, by, &trials); err != nil {
 			if refused == nil {
 				refused = map[*decision.Outcome]error{}
 			}
@@ -57,7 +58,7 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Princi
 		if o.DecisionID == "" {
 			continue
 		}
-		q := search{Question: questionOf(o, by), outcome: o}
+		q := search{Question: questionOf(o, by, &trials), outcome: o}
 		if q.best = s.pending.Seek(t.Ordinal, t.ID, &q.Question); q.certain() {
 			take(&q)
 		} else {
@@ -80,19 +81,48 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Princi
 	return refused
 }
 
-func questionOf(o *decision.Outcome, by *core.Principal) pending.Question {
+// trials are the running experiments of a limited key's families. Their challengers may be of other
+// families. The key gets rankings from them, so it may send their outcomes.
+type trials struct {
+	ids      []string
+	families []string // of the key, and of the challengers
+}
+
+func (s *Outcomes) trialsOf(tenantID string, scope *catalogue.KeyScope) (t trials) {
+	if scope == nil {
+		return t
+	}
+	t.families = slices.Clip(scope.Families)
+	for _, own := range scope.Families {
+		x := s.Machine.Directory.Running(tenantID, own)
+		if x == nil {
+			continue
+		}
+		for _, v := range x.Plan.Variants {
+			if family, ok := s.registry.FamilyOf(tenantID, v.ModelID); ok && !slices.Contains(t.families, family) {
+				t.families = append(t.families, family)
+			}
+		}
+		t.ids = append(t.ids, x.ID)
+	}
+	return t
+}
+
+func questionOf(o *decision.Outcome, by *core.Principal, t *trials) pending.Question {
 	q := pending.Question{ID: o.DecisionID, OfferID: o.OfferID, CustomerID: o.CustomerID, ModelID: o.ModelID, Family: o.Family, KeyID: by.ID()}
 	if by.Scope != nil && o.Family == "" {
-		q.Families = by.Scope.Families
+		q.Families = t.families
 	}
 	return q
 }
 
 // take completes the outcome by the decision that was found, if any.
-func (q *search) take(scope *catalogue.KeyScope) error {
+func (s *Outcomes) take(q *search, by *core.Principal, t *trials) error {
+	modelID := cmp.Or(q.outcome.ModelID, q.best.ModelID)
+	inTrial := modelID == q.best.ModelID && slices.Contains(t.ids, q.best.ExperimentID)
 	switch {
 	case q.best.ID == "":
-	case !scope.HasFamily(q.best.Family):
+	case !inTrial && !(by.Scope.HasFamily(q.best.Family) && s.mayTeach(by, modelID)):
 		return core.ErrScope
 	case q.best.Ambiguous:
 		return errAmbiguous

@@ -49,7 +49,7 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 		err := checkOutcome(&o.Outcome, now)
 		if refusal := refused[&o.Outcome]; refusal != nil {
 			err = refusal
-		} else if err == nil && !s.mayTeach(&w.Principal, o.ModelID) {
+		} else if err == nil && !o.Joined && !s.mayTeach(&w.Principal, o.ModelID) { // join has checked the others
 			err = core.ErrScope
 		}
 		if err == nil {

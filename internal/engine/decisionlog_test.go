@@ -126,6 +126,41 @@ func TestDecisionsAreLogged(t *testing.T) {
 	}
 }
 
+// A query reads the files of one format. Without the outcomes it would find that nobody accepts.
+func TestEachFormatHasTheOutcomesOfItsDecisions(t *testing.T) {
+	n := fresh(t, quick)
+	formats := []string{"parquet", "ndjson"}
+	models := map[string]string{}
+	for i, format := range append(formats, formats...) { // two settings of a format write an outcome once
+		m := n.model(fmt.Sprint("m", i), decision.EpsilonGreedy)
+		models[format] = m.ID
+		setting := catalogue.DecisionLog{Enabled: true, SamplePct: 100, Format: format}
+		if _, _, err := n.Notifications.SetDecisionLog(n.ctx, n.w(), catalogue.DecisionLogOf{ModelID: m.ID}, &setting); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, format := range formats {
+		n.rankLogged(models[format], format, "c", nil, offersNamed(2))
+		o := outcome("click", "c", "o1")
+		o.DecisionID = format
+		n.record(o)
+	}
+	n.stop()
+	for _, format := range formats {
+		files, _ := filepath.Glob(filepath.Join(n.dir, "decisions", n.tenant, "*."+format))
+		var got []string
+		_, err := decisionlog.ReadAll(t.Context(), files, func(r *decisionlog.Record) error {
+			if r.DecisionID == format {
+				got = append(got, r.Type)
+			}
+			return nil
+		})
+		if want := []string{decisionlog.TypeDecision, decisionlog.TypeOutcome}; err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("*.%s has %v of its decision (%v), want %v", format, got, err, want)
+		}
+	}
+}
+
 // Evidence makes another order of a bandit's draws: their probabilities are not
 // known then.
 func TestAdaptedBanditsHaveNoPropensity(t *testing.T) {

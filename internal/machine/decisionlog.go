@@ -2,6 +2,7 @@ package machine
 
 import (
 	"math"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
@@ -96,7 +97,13 @@ func viewDecisionLog(m *Machine, tenant, id string) (string, any) {
 type decisionLogs struct {
 	models   map[string]*logSetting
 	families map[familyKey]*logSetting
-	outcomes map[string]*scoring.LogSetting // by tenant: the widest
+	outcomes map[string]*OutcomeLog // by tenant
+}
+
+// OutcomeLog says how the outcomes of a tenant are logged.
+type OutcomeLog struct {
+	Percent float64
+	Formats []decisionlog.Format
 }
 
 // logSetting is one setting; that of what is not logged says so, as it hides its
@@ -108,7 +115,7 @@ type logSetting struct {
 
 // refreshDecisionLogs publishes the settings as the catalogue has them.
 func (m *Machine) refreshDecisionLogs() {
-	next := &decisionLogs{models: map[string]*logSetting{}, families: map[familyKey]*logSetting{}, outcomes: map[string]*scoring.LogSetting{}}
+	next := &decisionLogs{models: map[string]*logSetting{}, families: map[familyKey]*logSetting{}, outcomes: map[string]*OutcomeLog{}}
 	m.Catalogue.EachDecisionLog(func(tenant string, of catalogue.DecisionLogOf, d catalogue.DecisionLog) {
 		s := &logSetting{d.Enabled, scoring.LogSetting{Features: d.Features, Percent: d.SamplePct, Format: decisionlog.Format(d.Format)}}
 		if of.Family != "" {
@@ -128,16 +135,16 @@ func (m *Machine) refreshDecisionLogs() {
 
 // widen lets a tenant's outcomes be logged where the decisions of a setting are. An
 // outcome need not name its model, so that all settings share one sample, the
-// largest, in lines where any has lines.
+// largest. It is written in each format in use, as a query reads the files of one.
 func (l *decisionLogs) widen(tenant string, s *logSetting) {
 	all := l.outcomes[tenant]
 	if all == nil {
-		all = &scoring.LogSetting{Format: decisionlog.Parquet}
+		all = &OutcomeLog{}
 		l.outcomes[tenant] = all
 	}
 	all.Percent = max(all.Percent, s.Percent)
-	if s.Format == decisionlog.NDJSON {
-		all.Format = decisionlog.NDJSON
+	if !slices.Contains(all.Formats, s.Format) {
+		all.Formats = append(all.Formats, s.Format)
 	}
 }
 
@@ -159,7 +166,7 @@ func (d *Directory) logged(rec *catalogue.ModelRecord) *scoring.LogSetting {
 }
 
 // OutcomesLogged returns how a tenant's outcomes are logged, nil when they are not.
-func (d *Directory) OutcomesLogged(tenant string) *scoring.LogSetting {
+func (d *Directory) OutcomesLogged(tenant string) *OutcomeLog {
 	if all := d.decisionLogs.Load(); all != nil {
 		return all.outcomes[tenant]
 	}

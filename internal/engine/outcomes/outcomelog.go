@@ -25,6 +25,8 @@ func (s *Outcomes) logOutcomes(tenant string, outcomes []machine.OutcomeInput, r
 		o := outcomes[i].Outcome
 		o.ID, o.Class, o.At = r.ID, r.Classification, int64(r.At)
 		record = decisionlog.AppendOutcome(record[:0], s.decisions.Node(), &o)
-		s.decisions.Append(tenant, setting.Format, record)
+		for _, format := range setting.Formats {
+			s.decisions.Append(tenant, format, record)
+		}
 	}
 }

@@ -133,11 +133,11 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
 });
 
 /** A running test of scorecards with these rates in percent; the first is the champion. */
-async function experiment(api, rates, answers, values = [], startedAt) {
+async function experiment(api, rates, answers, values = [], startedAt, promoted = true) {
   const ids = [];
   for (const name of Object.keys(rates)) {
     const { id } = await api("POST", "v1/algorithm-models", { key: name.toLowerCase(), name, family: "cards", modelType: "scorecard" });
-    for (const status of ids.length ? ["challenger"] : ["challenger", "champion"]) await api("POST", `v1/models/${id}/registry`, { status });
+    for (const status of ids.length || !promoted ? ["challenger"] : ["challenger", "champion"]) await api("POST", `v1/models/${id}/registry`, { status });
     ids.push(id);
   }
   const e = await api("POST", "v1/experiments", { key: "cards", name: "Cards", status: "active", startedAt, championModelId: ids[0], challengers: ids.slice(1).map((modelId) => ({ modelId, trafficPct: 33.33 })) });
@@ -205,6 +205,32 @@ state("paused models need somebody, and few answers show nothing", async ({ api,
   await says("models", /1 of 3 models needs attention/);
   await api("PUT", `v1/experiments/${id}`, { status: "completed" });
   await says(`tests/${id}`, /Ended with too few answers/);
+});
+
+state("the champion of a test stands in for a family's that was never promoted", async ({ page, api, says, click }) => {
+  const { ids: [old, cheap] } = await experiment(api, { Old: 30, Cheap: 60, Same: 30 }, 400, [10, 1, 10], undefined, false);
+  await says(`models/${cheap}`);
+  await click("Make champion");
+  await says("", /The test “Cards” ends/, /Old\t400\t/, /Cheap earns less, but is accepted more/);
+  await click("Cancel");
+  await click("Pause");
+  await says("", /It takes part in “Cards”, so this spoils the test/);
+  await click("Cancel");
+  await says(`models/${old}`);
+  await click("Pause");
+  await says("", /It is the champion of cards\. Until somebody resumes it, requests to the family get an error/);
+  await click("Pause Old");
+  await says("", /Old is paused/);
+  await says("models", /1 of 3 models needs attention/);
+  await says("today", /Critical\s+Old\s+The champion of cards is paused/);
+});
+
+state("the winner of an ended test is offered to a family without a champion", async ({ api, says, click }) => {
+  const { id } = await experiment(api, { Old: 60, Bad: 10, Worse: 5 }, 200, [], undefined, false);
+  await api("PUT", `v1/experiments/${id}`, { status: "completed" });
+  await says(`tests/${id}`, /cards has no champion: requests to the family get an error/);
+  await click("Make Old the champion");
+  await says("", /From the test “Cards”: The champion is better/);
 });
 
 const offers = [{ id: "gold", value: 200, attributes: { fee: 95 } }, { id: "basic", value: 20, attributes: { fee: 0 } }];

@@ -40,7 +40,7 @@ export function summary(events: any[], names: Map<string, string>): string {
   return [
     some(last(of("registry.champion_changed"), "family").filter((d) => d.modelId), (d) => `${name(d)} in ${d.family}`, "models", "became champion"),
     some(last(of("registry.champion_changed"), "family").filter((d) => !d.modelId), (d) => d.family, "families", "lost the champion"),
-    some(ended, (d) => `the test “${d.experimentName}”`, "tests", "ended"),
+    some(ended, (d) => `the test “${d.experimentName}”`, "experiments", "ended"),
     some(last(of("alert.opened").filter((d) => d.severity !== "info"), "modelId"), name, "models", "needed attention"),
     some(trained, name, "models", trained.length > 1 ? "were trained" : "was trained"),
   ].filter(Boolean).join("; ");

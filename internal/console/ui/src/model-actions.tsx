@@ -4,9 +4,11 @@ import { useState } from "preact/hooks";
 import { ApiError, call, refresh, useGet } from "./api";
 import { auc, field, num, pct } from "./format";
 import { Act, Dialog, Problem } from "./parts";
-import { conclusion, useNames } from "./verdict";
+import { actsAsChampion, challenges, conclusion, openTest, useNames } from "./verdict";
 
 const trained = (type: string): boolean => type !== "external_endpoint";
+
+const takesPart = (e: any, modelId: string): boolean => e.championModelId === modelId || challenges(e, modelId);
 
 export function Actions({ model }: { model: any }) {
   const [asked, setAsked] = useState("");
@@ -19,6 +21,9 @@ export function Actions({ model }: { model: any }) {
     try { await call("PUT", path, { status: "active" }); refresh(); } catch (e) { setError(e as Error); }
   };
   const paused = model.status === "paused";
+  const tests = useGet<any[]>("+v1/experiments").data, champion = actsAsChampion(model, tests);
+  const test = tests?.find((e) => e.status === "active" && takesPart(e, model.id));
+  const spoils = test && <p>It takes part in “{test.name}”, so this spoils the test.</p>;
   return (
     <div class="actions">
       {model.registryStatus !== "champion" && <Act needs="admin" kind="main" onClick={() => setAsked("promote")}>Make champion</Act>}
@@ -32,12 +37,14 @@ export function Actions({ model }: { model: any }) {
       {asked === "undo" && undo && <Undo before={undo} family={model.family} close={close} done={() => setUndo(undefined)} />}
       {asked === "pause" && (
         <Dialog title={`Pause ${model.name}?`} confirm={`Pause ${model.name}`} close={close} run={() => call("PUT", path, { status: "paused" })}>
-          <p>{model.registryStatus === "champion" ? <span>It is the champion of <em>{model.family}</em>. Until somebody resumes it, requests to the family get an error and no score.</span> : "Requests that name it get an error and no score, until somebody resumes it."}</p>
+          <p>{champion ? <span>It is the champion of <em>{model.family}</em>. Until somebody resumes it, requests to the family get an error and no score.</span> : "Requests that name it get an error and no score, until somebody resumes it."}</p>
+          {spoils}
         </Dialog>
       )}
       {asked === "reset" && (
         <Dialog title={`Have ${model.name} forget what it learned?`} confirm="Forget everything" danger type={model.key} close={close} run={() => call("POST", path + "/reset-learning")}>
           <p>It scores customers as if it had never seen an answer. What it knows now is stored as a version, which can be restored.</p>
+          {spoils}
         </Dialog>
       )}
       {asked === "delete" && (
@@ -92,7 +99,11 @@ export const Undo = ({ before, family, close, done }: { before: { id: string; na
 /** Both models over the same days, and what the rollback guard says. */
 export function Promote({ model, close, done }: { model: any; close: () => void; done: (before: { id: string; name: string } | undefined) => void }) {
   const family = useGet<any>(`v1/families/${encodeURIComponent(model.family)}`);
-  const champion = family.data?.champion;
+  const champion = family.data?.champion, tests = useGet<any[]>("+v1/experiments").data ?? [];
+  // A family without a champion has had that of its last test.
+  const last = tests.filter((e) => e.startedAt && (champion ? e.championModelId === champion.modelId && challenges(e, model.id) : takesPart(e, model.id))).sort((a, b) => b.startedAt.localeCompare(a.startedAt))[0];
+  const open = openTest(model.family, tests), replaced = champion?.modelId ?? (open ?? last)?.championModelId;
+  const before = replaced !== model.id && family.data?.members.find((m: any) => m.modelId === replaced);
   const [breaches, setBreaches] = useState<any[]>();
   const run = async () => {
     const set = (status: string) => call("POST", `v1/models/${model.id}/registry`, { status, ...(breaches && { bypassRollbackGuard: true }) });
@@ -113,29 +124,27 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
   };
   return (
     <Dialog title={`Make ${model.name} the champion?`} confirm={breaches ? "Make it the champion all the same" : `Make ${model.name} the champion`} danger={!!breaches} close={close} run={run}>
-      <p>From now on all of <em>{model.family}</em> get it. {champion ? `${champion.name} becomes a challenger, and a test with it as the champion ends. You can make it the champion again.` : "The family has no champion now."}</p>
-      <Compare models={[...(champion ? [{ id: champion.modelId, name: champion.name }] : []), model]} />
-      {champion && <Tested model={model} against={champion.modelId} />}
+      <p>From now on all of <em>{model.family}</em> get it. {champion ? `${champion.name} becomes a challenger, and a test with it as the champion ends. You can make it the champion again.` : open && before ? `The test “${open.name}” ends. Its champion is ${before.name}.` : "The family has no champion now."}</p>
+      <Compare models={[...(before ? [{ id: before.modelId, name: before.name }] : []), model]} />
+      {family.data && last && <Tested test={last} />}
       {breaches && <ul>{breaches.map((b) => <li>{signal(b.signal)}: {b.value.toFixed(2)}, the limit is {b.threshold.toFixed(2)}</li>)}</ul>}
     </Dialog>
   );
 }
 
-/** The verdict of the last test of both models. The share of yes alone misses values and late answers. */
-function Tested({ model, against }: { model: any; against: string }) {
-  const tests = (useGet<any[]>("+v1/experiments").data ?? []).filter((e) => e.startedAt && e.championModelId === against && e.challengers.some((c: any) => c.modelId === model.id));
-  const last = tests.sort((a, b) => b.startedAt.localeCompare(a.startedAt))[0];
-  const results = useGet<any>(last ? `v1/experiments/${last.id}/results` : null).data, names = useNames(model.family);
+/** The verdict of a test. The share of yes alone misses values and late answers. */
+function Tested({ test }: { test: any }) {
+  const results = useGet<any>(`v1/experiments/${test.id}/results`).data, names = useNames(test.family);
   if (!results) return null;
-  const verdict = conclusion(last, results, names);
-  return <p>From the test “{last.name}”: <strong>{verdict.answer}.</strong> {verdict.text}</p>;
+  const verdict = conclusion(test, results, names);
+  return <p>From the test “{test.name}”: <strong>{verdict.answer}.</strong> {verdict.text}</p>;
 }
 
 function Compare({ models }: { models: { id: string; name: string }[] }) {
   return (
     <table>
       <thead><tr><th scope="col">Last 14 days</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Accepted</th><th scope="col" class="n">AUC</th></tr></thead>
-      <tbody>{models.map((m) => <Compared {...m} />)}</tbody>
+      <tbody>{models.map((m) => <Compared key={m.id} {...m} />)}</tbody>
     </table>
   );
 }

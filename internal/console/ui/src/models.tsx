@@ -3,6 +3,7 @@ import { h } from "preact";
 import { useGet } from "./api";
 import { auc, field, modelType, num, pct, plural } from "./format";
 import { Answer, Marked, Panel, Scroll, useRows, type Mark } from "./parts";
+import { actsAsChampion } from "./verdict";
 
 export const role = (status: string) => (status === "champion" ? <span class="champion"><i aria-hidden="true">★</i> champion</span> : <span class="quiet">{status}</span>);
 
@@ -12,12 +13,11 @@ export const worst = (alerts: any[]): any => ["critical", "warning", "info"].map
 /** Why a model gives no scores; empty if it does. */
 export const stopped = (m: any): string => (m.fault ? "out of service" : ["paused", "archived"].includes(m.status) ? m.status : "");
 
-const severity = (m: any): Mark | "" => (m.fault || (m.registryStatus === "champion" && stopped(m)) ? "critical" : m.severity);
-
 const rank = ["champion", "challenger", "draft", "archived"];
 
 export function Models() {
-  const monitoring = useGet<any>("v1/monitoring?days=14");
+  const monitoring = useGet<any>("v1/monitoring?days=14"), tests = useGet<any[]>("+v1/experiments").data;
+  const severity = (m: any): Mark | "" => (m.fault || (stopped(m) && actsAsChampion(m, tests)) ? "critical" : m.severity);
   // By family, as the API orders them, and the champion first.
   const models: any[] = [...(monitoring.data?.data ?? [])].sort((a, b) => a.family.localeCompare(b.family) || rank.indexOf(a.registryStatus) - rank.indexOf(b.registryStatus));
   const troubled = models.filter(severity).length;

@@ -7,7 +7,7 @@ import { amount, day, num, pct, points } from "./format";
 import { Promote, Undo } from "./model-actions";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { conclusion, disagreement, ends, useNames, variantName } from "./verdict";
+import { conclusion, disagreement, ends, openTest, useNames, variantName } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
 export const Test = ({ id }: { id: string }) => (/^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id) ? <Optimization id={id} /> : <Experiment id={id} />);
@@ -16,14 +16,15 @@ function Experiment({ id }: { id: string }) {
   const path = `v1/experiments/${encodeURIComponent(id)}`;
   const experiment = useGet<any>(path), results = useGet<any>(path + "/results?by=day");
   const e = experiment.data, r = results.data, names = useNames(e?.family ?? null);
-  const family = useGet<any>(e?.family ? `v1/families/${encodeURIComponent(e.family)}` : null).data;
+  const family = useGet<any>(e?.family ? `v1/families/${encodeURIComponent(e.family)}` : null).data, unanswered = useUnanswered(e, family);
   if (!e) return experiment.error ? <Problem error={experiment.error} again={experiment.again} /> : <Waiting />;
   const verdict = r && conclusion(e, r, names);
   return (
     <div>
       <p class="back"><a href="#/tests">Tests</a></p>
-      <Answer sub={<span><strong>{e.name}</strong><br />{period(e)}. {verdict?.text}</span>} actions={<Decide experiment={e} verdict={verdict} />}>{verdict?.answer ?? e.name}</Answer>
+      <Answer sub={<span><strong>{e.name}</strong><br />{period(e)}. {verdict?.text}</span>} actions={<Decide experiment={e} verdict={verdict} unanswered={unanswered} />}>{verdict?.answer ?? e.name}</Answer>
       {unused(e, verdict, family) && <p>{family.champion.name} is still the champion, so nobody gets the winner.</p>}
+      {unanswered && <p><em>{e.family}</em> has no champion: requests to the family get an error and no score.</p>}
       {e.promotion && !e.promotion.promoted && <p class="quiet">Its winner was not promoted by itself: {e.promotion.reason}</p>}
       <Panel title="Variants" note="how often each is accepted, with the range that chance explains" of={results}>{(d) => <Variants results={d} names={names} champion={family?.champion?.modelId} />}</Panel>
       {r && <Days results={r} names={names} />}
@@ -34,6 +35,12 @@ function Experiment({ id }: { id: string }) {
 /** Whether a test has ended with a better challenger, and the champion has stayed. */
 const unused = (e: any, verdict: any, family: any): boolean =>
   e.status === "completed" && !!verdict?.winner && verdict.winner.modelId !== e.championModelId && family?.champion?.modelId === e.championModelId;
+
+/** Whether a test has ended, and its family has neither a champion nor another open test. */
+function useUnanswered(e: any, family: any): boolean {
+  const tests = useGet<any[]>(e?.status === "completed" && family && !family.champion ? "+v1/experiments" : null).data;
+  return !!tests && !openTest(e.family, tests);
+}
 
 function period(e: any): string {
   if (!e.startedAt) return "Not started";
@@ -86,7 +93,7 @@ function Days({ results, names }: Named) {
   return <section><h2>Accepted by day <small>days differ by chance; judge by the whole</small></h2><Lines what="accepted by day and variant" labels={days.map((d) => day(d.date))} lines={lines} /></section>;
 }
 
-function Decide({ experiment: e, verdict }: { experiment: any; verdict: any }) {
+function Decide({ experiment: e, verdict, unanswered }: { experiment: any; verdict: any; unanswered: boolean }) {
   const [asked, setAsked] = useState("");
   const [error, setError] = useState<Error>();
   const family = useGet<any>(e.family ? `v1/families/${encodeURIComponent(e.family)}` : null);
@@ -101,7 +108,7 @@ function Decide({ experiment: e, verdict }: { experiment: any; verdict: any }) {
   const open = e.status === "active" || e.status === "paused";
   return (
     <div class="actions">
-      {winner && (open || unused(e, verdict, family.data)) && <Act needs="admin" kind="main" onClick={() => setAsked("promote")}>Make {winner.name} the champion</Act>}
+      {winner && (open || unanswered || unused(e, verdict, family.data)) && <Act needs="admin" kind="main" onClick={() => setAsked("promote")}>Make {winner.name} the champion</Act>}
       {e.status === "draft" && <Act needs="editor" kind="main" onClick={() => set("active")}>Start</Act>}
       {e.status === "active" && <Act needs="editor" onClick={() => setAsked("pause")}>Pause</Act>}
       {e.status === "paused" && <Act needs="editor" onClick={() => set("active")}>Go on</Act>}

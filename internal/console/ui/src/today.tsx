@@ -8,7 +8,7 @@ import { day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { average, change, contacts, differ, fellFrom, interval, share, together, type Count } from "./stats";
 import { stopped, worst } from "./models";
-import { conclusion, ends, finding, mostResults } from "./verdict";
+import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest } from "./verdict";
 
 interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number; doubts?: Doubts }
 interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
@@ -193,7 +193,7 @@ function Needs() {
     if (!(verdict?.decided || verdict?.broken || verdict?.harmful || Date.now() >= ends(e))) return;
     needs.push({ mark: verdict?.harmful ? "warning" : "decide", title: e.name, text: verdict ? `${verdict.answer}. ${verdict.text}` : "Its planned days are over.", link: `#/tests/${e.id}`, action: "Decide" });
   });
-  needs.push(...live.flatMap((o, i) => ofOptimization(o, lifts[i]?.data)), ...(models.data?.data ?? []).flatMap((m: any) => ofModel(m, active)));
+  needs.push(...live.flatMap((o, i) => ofOptimization(o, lifts[i]?.data)), ...(models.data?.data ?? []).flatMap((m: any) => ofModel(m, experiments.data ?? [])));
   needs.push(...(families.data ?? []).flatMap((f) => ofFamily(f, experiments.data ?? [])));
   for (const j of failures(jobs.data?.data ?? [])) {
     needs.push({ mark: "warning", title: "A training failed", text: j.error?.message ?? "The job says no reason.", link: `#/models/${j.modelId}`, action: "See the model" });
@@ -247,7 +247,7 @@ function ofOptimization(o: any, results: any): Need[] {
 /** A family without a champion answers only while it has an open test. */
 function ofFamily(f: any, experiments: any[]): Need[] {
   const tests = experiments.filter((e) => e.family === f.family && e.startedAt), members: any[] = f.members.filter((m: any) => m.registryStatus !== "archived");
-  if (f.champion || !members.length || tests.some((e) => e.status === "active" || e.status === "paused")) return [];
+  if (f.champion || !members.length || openTest(f.family, tests)) return [];
   const need = { title: f.family, action: "Choose one" };
   if (tests.length) return [{ ...need, mark: "critical", link: "#/models", text: "Its test has ended and it has no champion: requests to the family get an error and no score." }];
   const challenger = members.find((m) => m.registryStatus === "challenger");
@@ -258,8 +258,8 @@ function ofFamily(f: any, experiments: any[]): Need[] {
 function ofModel(m: any, tests: any[]): Need[] {
   const why = stopped(m), need = { title: m.name, link: `#/models/${m.modelId}`, action: "See the model" };
   if (!why) return [];
-  if (m.registryStatus === "champion") return [{ ...need, mark: "critical", text: `The champion of ${m.family} is ${why}: its customers get an error and no score.` }];
-  const test = tests.find((e) => e.challengers?.some((c: any) => c.modelId === m.modelId));
+  if (actsAsChampion(m, tests)) return [{ ...need, mark: "critical", text: `The champion of ${m.family} is ${why}: its customers get an error and no score.` }];
+  const test = tests.find((e) => e.status === "active" && challenges(e, m.modelId));
   if (test) return [{ ...need, mark: "warning", text: `It is ${why}, so its customers in “${test.name}” get the champion. That spoils the test.` }];
   return m.fault ? [{ ...need, mark: "critical", text: `It is ${why}.` }] : [];
 }

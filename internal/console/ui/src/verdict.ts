@@ -6,6 +6,16 @@ import { liftRange, sure } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
 
+/** The test that answers for a family: the active one, else a paused one. */
+export const openTest = (family: string, tests: any[] = []): any =>
+  ["active", "paused"].map((status) => tests.find((e) => e.family === family && e.status === status)).find(Boolean);
+
+/** Whether a model answers as its family's champion. That of an open test does, also if nobody promoted it. */
+export const actsAsChampion = (m: any, tests?: any[]): boolean =>
+  m.registryStatus === "champion" || openTest(m.family, tests)?.championModelId === (m.modelId ?? m.id);
+
+export const challenges = (e: any, modelId: string): boolean => !!e.challengers?.some((c: any) => c.modelId === modelId);
+
 export interface Conclusion { answer: string; text: string; winner?: any; decided: boolean; broken?: boolean; harmful?: boolean }
 
 export const variantName = (v: string): string => (v === "__champion__" ? "Champion" : v === "__holdout__" ? "Holdout" : v);

@@ -32,12 +32,14 @@ func TestARankingWithAnIdempotencyKeyIsOneDecision(t *testing.T) {
 		}
 	}
 	a.engine.Outcomes.RecordSilence(t.Context(), decision.TimeOf(time.Now().Add(2*time.Hour)))
-	var r struct {
-		Total struct{ Responses, Positives int }
+	var history struct{ Data []struct{ Outcome string } }
+	a.must(200, get, "/api/v1/interaction-history?limit=100", a.viewer, "").into(t, &history)
+	got := map[string]int{}
+	for _, row := range history.Data {
+		got[row.Outcome]++
 	}
-	a.must(200, get, "/api/v1/offers", a.viewer, "").into(t, &r)
-	if r.Total.Responses != visits || r.Total.Positives != visits/2 {
-		t.Errorf("got %+v, want %d of %d", r.Total, visits/2, visits)
+	if len(got) != 2 || got["accept"] != visits/2 || got[decision.NoResponse] != visits/2 {
+		t.Errorf("got the outcomes %v, want %d yeses and as many silences", got, visits/2)
 	}
 	if rank("k", customer).DecisionID == rank("k", `"customerId":"other"`).DecisionID {
 		t.Error("two requests with one key are one decision")

@@ -91,7 +91,7 @@ func testSilenceCountsBeforeTheWindowEnds(t *testing.T, clientIDs bool) {
 // the decisions.
 func (n *node) wantCounted(decisions, accepted int, share float64) {
 	n.t.Helper()
-	offers, err := n.Monitoring.Offers(n.tenant, offers.Query{Days: 7}, core.Page{Limit: 1}, now())
+	offers, err := n.Monitoring.Offers(n.tenant, offers.Query{Days: 7}, core.Page{Limit: 1}, now()+2*oneHour) // silence may fall on the next day
 	if err != nil {
 		n.t.Fatal(err)
 	}

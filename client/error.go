@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -24,6 +25,12 @@ type Error struct {
 
 	op   string // method and path
 	body []byte // of an answer that is not the error envelope
+}
+
+// HasStatus reports whether the server refused a call with this HTTP status.
+func HasStatus(err error, status int) bool {
+	refused, ok := errors.AsType[*Error](err)
+	return ok && refused.Status == status
 }
 
 // Error says what was asked and what is wrong, in one line.

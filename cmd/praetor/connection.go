@@ -107,12 +107,6 @@ func (t *target) within(ctx context.Context) (context.Context, context.CancelFun
 	return context.WithTimeout(ctx, t.Timeout)
 }
 
-// hasStatus reports whether the engine refused a call with this status.
-func hasStatus(err error, status int) bool {
-	refused, ok := errors.AsType[*client.Error](err)
-	return ok && refused.Status == status
-}
-
 // ProvideClient returns a client that has the operator's key.
 func (t *target) ProvideClient() (*client.Client, error) { return t.operator() }
 

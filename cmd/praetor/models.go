@@ -52,7 +52,7 @@ func findModel(ctx context.Context, engine *client.Client, idOrKey string, withS
 		get = engine.Models.GetWithState
 	}
 	m, err := get(ctx, idOrKey)
-	if !hasStatus(err, http.StatusNotFound) {
+	if !client.HasStatus(err, http.StatusNotFound) {
 		return m, err
 	}
 	for m, err := range engine.Models.All(ctx) {

@@ -87,7 +87,7 @@ func allOptimizations(ctx context.Context, engine *client.Client, q client.Optim
 // findOptimization finds an optimization by its id, else by its name.
 func findOptimization(ctx context.Context, engine *client.Client, name string) (api.Optimization, error) {
 	o, err := engine.Optimizations.Get(ctx, name)
-	if !hasStatus(err, http.StatusNotFound) {
+	if !client.HasStatus(err, http.StatusNotFound) {
 		return o, err
 	}
 	all, err := allOptimizations(ctx, engine, client.OptimizationsQuery{IncludeArchived: true})

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/praetor-engine/praetor/api"
+	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/internal/importing"
 )
 
@@ -82,7 +83,7 @@ func (c *outcomesUndo) Run(ctx context.Context, env *environment) error {
 	models := map[api.ModelName]bool{}
 	for !all.Complete {
 		one, err := c.undo(ctx)
-		if hasStatus(err, http.StatusNotFound) && all.Outcomes > 0 {
+		if client.HasStatus(err, http.StatusNotFound) && all.Outcomes > 0 {
 			break // the request before took the last
 		}
 		if err != nil {

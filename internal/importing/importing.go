@@ -70,7 +70,7 @@ func (c Import) checkRepeatable(ctx context.Context) error {
 	call, cancel := c.Within(ctx)
 	defer cancel()
 	found, err := c.Engine.Import(call, c.ID)
-	if hasStatus(err, http.StatusNotFound) || hasStatus(err, http.StatusMethodNotAllowed) {
+	if client.HasStatus(err, http.StatusNotFound) || client.HasStatus(err, http.StatusMethodNotAllowed) {
 		return nil // a new import, or an engine that is too old to say
 	}
 	if err == nil && !found.Repeatable {
@@ -144,7 +144,7 @@ func (c Import) record(ctx context.Context, batch []api.Outcome, lines []int, pr
 	call, cancel := c.Within(ctx)
 	defer cancel()
 	done, err := c.Engine.RespondBulk(call, batch)
-	if half := len(batch) / 2; half > 0 && hasStatus(err, http.StatusRequestEntityTooLarge) {
+	if half := len(batch) / 2; half > 0 && client.HasStatus(err, http.StatusRequestEntityTooLarge) {
 		if err := c.record(ctx, batch[:half], lines[:half], probe, sum); err != nil {
 			return err
 		}
@@ -168,10 +168,4 @@ func (s *Summary) refuse(line int, message string) {
 	if s.Failed++; len(s.Errors) < maxShownErrors {
 		s.Errors = append(s.Errors, fmt.Sprintf("line %d: %s", line, message))
 	}
-}
-
-// hasStatus reports whether the engine refused a call with this status.
-func hasStatus(err error, status int) bool {
-	refused, ok := errors.AsType[*client.Error](err)
-	return ok && refused.Status == status
 }

@@ -193,8 +193,7 @@ func (m *Move) discard(ctx context.Context, in *client.Client, attempt client.Op
 
 // except returns err, unless it is an answer with this status.
 func except(err error, status int) error {
-	var refused *client.Error
-	if errors.As(err, &refused) && refused.Status == status {
+	if client.HasStatus(err, status) {
 		return nil
 	}
 	return err

@@ -29,11 +29,11 @@ func open(t *testing.T, location string) Store {
 
 // A directory and a bucket do the same.
 func TestStore(t *testing.T) {
-	s3test.Serve(t, "models")
 	for name, location := range map[string]string{
 		"directory": filepath.Join(t.TempDir(), "a", "b"), "bucket": "s3://models", "prefix": "s3://models/a/b/",
 	} {
 		t.Run(name, func(t *testing.T) {
+			s3test.Serve(t, "models") // an empty bucket for each
 			s := open(t, location)
 			names := func(prefix string, want ...string) {
 				t.Helper()

@@ -30,7 +30,8 @@ func (d *fillable) store(l raft.LogStore) raft.LogStore {
 	}}
 }
 
-// hold proposes a command, and gives up once the full disk has refused it.
+// hold proposes a command, and gives up once the full disk has refused it. Several nodes must
+// be introduced: if an entry of their own meets the full disk first, the command is never tried.
 func (d *fillable) hold(t *testing.T, n *Node, command string) error {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -42,7 +43,11 @@ func (d *fillable) hold(t *testing.T, n *Node, command string) error {
 	}()
 	eventually(t, "an attempt to write "+command, func() bool { return d.tries.Load() > before })
 	cancel()
-	return <-answer
+	err := <-answer
+	if decision.KindOf(err) == decision.KindUnavailable {
+		t.Fatalf("got %v for %q, want it to be the first write that meets the full disk", err, command)
+	}
+	return err
 }
 
 func refusedAsFull(err error) bool {
@@ -120,6 +125,7 @@ func TestFullDiskAmongThree(t *testing.T) {
 	var disks [3]fillable
 	c := newTrio(t, func(i int, cfg *Config) { cfg.faults = disks[i].store })
 	c.start(t, 0, 1, 2)
+	c.introduced(t)
 	for _, of := range []string{"leader", "follower"} {
 		sick := c.leader(t)
 		if of == "follower" {
@@ -161,6 +167,7 @@ func TestFullDiskLeavesANodeBehind(t *testing.T) {
 	var disks [3]fillable
 	c := newTrio(t, func(i int, cfg *Config) { cfg.faults = disks[i].store })
 	c.start(t, 0, 1, 2)
+	c.introduced(t)
 	lead := c.leader(t)
 	first, second := (lead+1)%3, (lead+2)%3
 	n := c.nodes[first]

@@ -23,7 +23,7 @@ func TestAuditRetentionAgainstReference(t *testing.T) {
 	} {
 		c := New()
 		c.SetSettings(Settings{MaxAuditEntries: tc.most, MaxAuditDays: tc.days})
-		if _, err := c.CreateTenant("t", "T", 0); err != nil {
+		if _, err := c.CreateTenant("t", "T", 0, 0); err != nil {
 			t.Fatal(err)
 		}
 		var reference []*audit.Entry

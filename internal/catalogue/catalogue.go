@@ -167,15 +167,16 @@ func (c *Catalogue) CreateSandbox(id, name string, s Sandbox, at decision.Time) 
 	if n >= MaxSandboxes {
 		return Tenant{}, decision.Errorf(decision.KindConflict, "there are %d sandboxes already, and there may be no more; delete some (praetor sandbox list, praetor sandbox delete), or wait until they expire", MaxSandboxes)
 	}
-	if _, err := c.CreateTenant(id, name, at); err != nil {
+	if _, err := c.CreateTenant(id, name, at, 0); err != nil {
 		return Tenant{}, err
 	}
 	c.tenants[id].Sandbox = s
 	return c.tenants[id].Tenant, nil
 }
 
-// CreateTenant makes a tenant with the system's outcome types.
-func (c *Catalogue) CreateTenant(id, name string, at decision.Time) (Tenant, error) {
+// CreateTenant makes a tenant with the system's outcome types. former is when a tenant with its id
+// was deleted, or 0.
+func (c *Catalogue) CreateTenant(id, name string, at, former decision.Time) (Tenant, error) {
 	if _, ok := c.tenants[id]; ok {
 		return Tenant{}, decision.Errorf(decision.KindConflict, "tenant %q exists already", id)
 	}
@@ -189,6 +190,9 @@ func (c *Catalogue) CreateTenant(id, name string, at decision.Time) (Tenant, err
 		families:     map[string]*family{},
 		audit:        newAuditLog(id),
 		sequence:     c.next(),
+	}
+	if c.settings.Level >= LevelFormer {
+		t.FormerDeletedAt = former
 	}
 	t.putOutcomeType(noResponse, t.sequence)
 	for _, s := range systemOutcomeTypes {

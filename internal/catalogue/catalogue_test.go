@@ -19,7 +19,7 @@ func text(s string) *string { return &s }
 
 func newTenant(t testing.TB, c *Catalogue, id string) Tenant {
 	t.Helper()
-	made, err := c.CreateTenant(id, "name of "+id, 1)
+	made, err := c.CreateTenant(id, "name of "+id, 1, 0)
 	if err != nil {
 		t.Fatalf("CreateTenant() = %v", err)
 	}
@@ -41,7 +41,7 @@ func newModel(t testing.TB, c *Catalogue, tenant, id string) *ModelRecord {
 func TestCursorsStayValid(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := New()
-		_, _ = c.CreateTenant("t", "t", 1)
+		_, _ = c.CreateTenant("t", "t", 1, 0)
 		n := 0
 		insert := func() {
 			n++
@@ -264,4 +264,30 @@ func TestModelsAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	newModel(t, c, "t", "more")
+}
+
+// The time goes with the tenant into a snapshot and into another cell. A tenant that comes back to a
+// cell was deleted there itself, and keeps its files.
+func TestFormerDeletedAt(t *testing.T) {
+	with := func(level uint8, former decision.Time) *Catalogue {
+		c := New()
+		c.SetSettings(Settings{Level: level})
+		if _, err := c.CreateTenant("t", "t", 9, former); err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	for level, want := range map[uint8]decision.Time{LevelFormer - 1: 0, LevelFormer: 5} {
+		form, err := with(level, 5).Capture().Registry()
+		if err != nil {
+			t.Fatal(err)
+		}
+		restored, err := Restore(form)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := with(LevelFormer, 7).Adopt(restored, "t", Move{}).FormerDeletedAt; got != want {
+			t.Errorf("made at level %d: got %d, want %d", level, got, want)
+		}
+	}
 }

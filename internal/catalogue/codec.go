@@ -33,6 +33,7 @@ type tenantDocument struct {
 	Sandbox
 	Move             Move             `json:"move,omitempty"`
 	Origin           Origin           `json:"origin,omitempty"`
+	FormerDeletedAt  decision.Time    `json:"formerDeletedAt,omitempty" since:"11"`
 	Ordinal          uint32           `json:"ordinal"`
 	Sequence         uint64           `json:"sequence"`
 	Keys             []keyDocument    `json:"keys"`
@@ -92,7 +93,7 @@ func (c *Catalogue) Capture() *Capture {
 }
 
 func (t *tenant) document() tenantDocument {
-	d := tenantDocument{ID: t.ID, Name: t.Name, CreatedAt: t.CreatedAt, Sandbox: t.Sandbox, Move: t.Move, Origin: t.Origin, Ordinal: t.Ordinal, Sequence: t.sequence}
+	d := tenantDocument{ID: t.ID, Name: t.Name, CreatedAt: t.CreatedAt, Sandbox: t.Sandbox, Move: t.Move, Origin: t.Origin, FormerDeletedAt: t.FormerDeletedAt, Ordinal: t.Ordinal, Sequence: t.sequence}
 	for _, k := range slices.SortedFunc(maps.Values(t.keys), func(a, b *keyRecord) int { return strings.Compare(a.ID, b.ID) }) {
 		d.Keys = append(d.Keys, keyDocument{k.Key, k.hash, k.sequence})
 	}
@@ -158,7 +159,7 @@ func Restore(registry []byte) (*Catalogue, error) {
 // tenant makes the tenant, or says what in it cannot have come from Registry.
 func (d *tenantDocument) tenant() (*tenant, error) {
 	t := &tenant{
-		Tenant:       Tenant{ID: d.ID, Name: d.Name, CreatedAt: d.CreatedAt, Sandbox: d.Sandbox, Move: d.Move, Origin: d.Origin, Ordinal: d.Ordinal},
+		Tenant:       Tenant{ID: d.ID, Name: d.Name, CreatedAt: d.CreatedAt, Sandbox: d.Sandbox, Move: d.Move, Origin: d.Origin, FormerDeletedAt: d.FormerDeletedAt, Ordinal: d.Ordinal},
 		keys:         map[string]*keyRecord{},
 		outcomeTypes: map[string]*typeRecord{},
 		models:       make(map[string]*ModelRecord, len(d.Models)),

@@ -24,7 +24,13 @@ type Tenant struct {
 	// Ordinal numbers the tenants for the history's keys; never used again.
 	Ordinal uint32 `json:"-"`
 	Origin  Origin `json:"-"`
+	// FormerDeletedAt is when the tenant that had its id before was deleted; 0: none is known.
+	// Older files under that id are not its own.
+	FormerDeletedAt decision.Time `json:"-"`
 }
+
+// LevelFormer is the level of the log from which a new tenant gets its FormerDeletedAt.
+const LevelFormer = 11
 
 // Owner returns the tenant whose share of a node this one uses: itself, unless it is a sandbox.
 func (t Tenant) Owner() string { return cmp.Or(t.SandboxOf, t.ID) }

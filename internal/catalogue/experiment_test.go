@@ -15,7 +15,7 @@ import (
 func experimental(t testing.TB) *Catalogue {
 	t.Helper()
 	c := New()
-	if _, err := c.CreateTenant("t", "t", 1); err != nil {
+	if _, err := c.CreateTenant("t", "t", 1, 0); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 4 {

@@ -125,7 +125,7 @@ func (r *run) createTenant(t *rapid.T) {
 
 func (r *run) makeTenant(t *rapid.T, id string) {
 	at := r.at
-	s := func(c *Catalogue) error { _, err := c.CreateTenant(id, "name of "+id, at); return err }
+	s := func(c *Catalogue) error { _, err := c.CreateTenant(id, "name of "+id, at, 0); return err }
 	if r.w.tenant(id) != nil {
 		r.do(t, s, decision.KindConflict, true)
 		return

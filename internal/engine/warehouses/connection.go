@@ -210,25 +210,26 @@ func (s *Warehouses) Source(tenant string) (_ warehouse.Source, ok bool, err err
 	s.Machine.RLock()
 	n, sealed, found := s.Machine.Catalogue.Connection(tenant)
 	stored := s.Machine.Catalogue.WarehouseMetrics(tenant)
+	t, _ := s.Machine.Catalogue.Tenant(tenant)
 	s.Machine.RUnlock()
 	if !found || n.Provider == ProviderEmbedded {
 		return nil, false, nil
 	}
-	source, err := s.sources.source(tenant, &n, sealed, stored)
+	source, err := s.sources.source(&t, &n, sealed, stored)
 	if err != nil {
 		return nil, false, err
 	}
 	return &countedSource{source, s.sources}, true, nil
 }
 
-func (x *sources) source(tenant string, n *catalogue.Connection, sealed []byte, stored []catalogue.WarehouseMetric) (warehouse.Source, error) {
+func (x *sources) source(tenant *catalogue.Tenant, n *catalogue.Connection, sealed []byte, stored []catalogue.WarehouseMetric) (warehouse.Source, error) {
 	switch n.Provider {
 	case ProviderFiles:
 		c, err := files.Parse(n.Config, "config")
 		if err != nil {
 			return nil, fmt.Errorf("engine: the stored connection: %w", err)
 		}
-		return files.New(c, tenant, files.Options{Root: x.config.Dir, Limits: x.config.Limits}), nil
+		return files.New(c, tenant.ID, files.Options{Root: x.config.Dir, FormerDeletedAt: tenant.FormerDeletedAt, Limits: x.config.Limits}), nil
 	case ProviderPostgres:
 		c, _, err := postgres.Parse(n.Config, "config")
 		if err != nil {
@@ -236,7 +237,7 @@ func (x *sources) source(tenant string, n *catalogue.Connection, sealed []byte, 
 		}
 		var password []byte
 		if sealed != nil {
-			if password, err = x.credentials.Open(sealed, tenant, n.ID); err != nil {
+			if password, err = x.credentials.Open(sealed, tenant.ID, n.ID); err != nil {
 				return nil, err
 			}
 		}

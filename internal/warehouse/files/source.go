@@ -87,6 +87,9 @@ type Options struct {
 	Root   string // the directory; a tenant's files are below Root/tenant
 	Temp   string // the directory of temporary files; empty is the system's
 	Limits warehouse.Limits
+	// FormerDeletedAt is when another tenant with the same id was deleted; 0: none was. A file
+	// that was not written since then is that tenant's.
+	FormerDeletedAt decision.Time
 	// SortBytes bounds the memory of sorting one file; 0 is DefaultSortBytes.
 	SortBytes int
 }
@@ -213,16 +216,29 @@ func (s *Source) find(f *File) (*os.File, int64, error) {
 	defer root.Close()
 	file, err := root.OpenFile(f.Path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
-		return nil, 0, unreadable(f, err)
+		return nil, 0, s.notFound(f, err)
 	}
 	info, err := file.Stat()
-	if err == nil && !info.Mode().IsRegular() {
+	switch former := s.options.FormerDeletedAt; {
+	case err != nil:
+	case former != 0 && decision.TimeOf(info.ModTime()) <= former:
+		err = fs.ErrNotExist
+	case !info.Mode().IsRegular():
 		err = errors.New("not a regular file")
 	}
 	if err != nil {
-		return nil, 0, errors.Join(unreadable(f, err), file.Close())
+		return nil, 0, errors.Join(s.notFound(f, err), file.Close())
 	}
 	return file, info.Size(), nil
+}
+
+// notFound says the same of a missing file and of a former tenant's: its name is not to be learned.
+func (s *Source) notFound(f *File, err error) error {
+	if former := s.options.FormerDeletedAt; former != 0 && errors.Is(err, fs.ErrNotExist) {
+		return warehouse.Fault(warehouse.ReasonSetup, err,
+			"%s does not exist on this node, or was last changed before %s, when another tenant with this id was deleted; the operator can write it again, or touch it", what(f), former)
+	}
+	return unreadable(f, err)
 }
 
 func unreadable(f *File, err error) error {

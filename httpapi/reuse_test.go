@@ -16,7 +16,7 @@ func (a *realServer) replaceAcme() {
 	a.t.Helper()
 	a.must(204, remove, "/api/v1/tenants/acme", operatorKey, "")
 	a.must(201, post, "/api/v1/tenants", operatorKey, `{"id":"acme","name":"Another"}`)
-	a.admin, a.editor = a.newKey("acme", "admin"), a.newKey("acme", "editor")
+	a.admin, a.editor, a.service = a.newKey("acme", "admin"), a.newKey("acme", "editor"), a.newKey("acme", "service")
 }
 
 func TestANewTenantReadsNoFilesOfADeletedOne(t *testing.T) {
@@ -60,4 +60,23 @@ func TestANewTenantReadsNoFilesOfADeletedOne(t *testing.T) {
 	}
 	write(time.Now().Add(time.Minute))
 	a.must(200, post, train, a.editor, "")
+}
+
+func TestANewTenantInheritsNoJobs(t *testing.T) {
+	a := startAPI(t)
+	train := func() string {
+		var job struct{ JobID string }
+		id := a.create(fmt.Sprintf(banditBody, "bandit"))
+		a.outcomes(60)
+		a.must(202, post, "/api/v1/algorithm-models/"+id+"/train?async=true", a.editor, "", "Idempotency-Key: nightly").into(t, &job)
+		return "/api/v1/jobs/" + job.JobID
+	}
+	old := train()
+	a.replaceAcme()
+	var list struct{ Data []struct{ JobID string } }
+	if a.must(200, get, "/api/v1/jobs", a.editor, "").into(t, &list); len(list.Data) != 0 {
+		t.Errorf("got the jobs %v of the deleted tenant", list.Data)
+	}
+	a.must(404, get, old, a.editor, "")
+	a.must(200, get, train(), a.editor, "") // the idempotency key is free
 }

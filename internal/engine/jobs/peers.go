@@ -71,7 +71,7 @@ func (s *Runner) answer(q *jobQuestion) (a jobAnswer, err error) {
 		}
 		a.Jobs = []listedJob{{j.Snapshot(), j.place}}
 	case askTraining:
-		if j := s.TrainingOf(q.Model); j != nil && j.tenant == q.Tenant {
+		if j := s.TrainingOf(q.Model); j != nil && j.tenant == s.keyOf(q.Tenant) {
 			a.Jobs = []listedJob{{j.Snapshot(), j.place}}
 		}
 	case askJobs:
@@ -86,8 +86,9 @@ func (s *Runner) answer(q *jobQuestion) (a jobAnswer, err error) {
 func (s *Runner) list(tenant string, before uint64, limit int) (a jobAnswer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	of := s.keyOf(tenant)
 	for _, j := range slices.Backward(s.order) {
-		if j.tenant != tenant {
+		if j.tenant != of {
 			continue
 		}
 		a.Total++

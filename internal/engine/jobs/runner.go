@@ -68,12 +68,22 @@ type Runner struct {
 	Patience time.Duration
 	// Owner returns the tenant whose turns a tenant uses: that of a sandbox, else itself.
 	Owner func(tenant string) string
+	// ordinal tells a tenant from a deleted one with its id, whose jobs may still be here.
+	ordinal func(tenant string) uint32
 }
+
+// tenantKey names one tenant, and no later one with its id.
+type tenantKey struct {
+	id      string
+	ordinal uint32
+}
+
+func (s *Runner) keyOf(tenant string) tenantKey { return tenantKey{tenant, s.ordinal(tenant)} }
 
 // Job is one training.
 type Job struct {
 	ID      string
-	tenant  string
+	tenant  tenantKey
 	owner   string        // see Runner.Owner
 	turn    chan struct{} // closed when it has a worker
 	model   string
@@ -105,7 +115,7 @@ func NewRunner(workers int) *Runner {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Runner{
 		byID: map[string]*Job{}, training: map[string]*Job{}, workers: workers, ctx: ctx, stop: cancel,
-		Patience: 10 * time.Second, Owner: func(tenant string) string { return tenant },
+		Patience: 10 * time.Second, Owner: func(tenant string) string { return tenant }, ordinal: func(string) uint32 { return 0 },
 	}
 }
 
@@ -119,8 +129,8 @@ func (s *Runner) Start(tenant, model, trigger string, work func(context.Context,
 func (s *Runner) StartFor(w *core.Write, tenant, model, trigger string, work func(context.Context, *Job) error) (*Job, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	once := onceKey{w.IdempotencyKey, w.Fingerprint}
-	if j, err := s.repeated(tenant, once); j != nil || err != nil {
+	of, once := s.keyOf(tenant), onceKey{w.IdempotencyKey, w.Fingerprint}
+	if j, err := s.repeated(of, once); j != nil || err != nil {
 		return j, err
 	}
 	if s.ctx.Err() != nil {
@@ -129,12 +139,12 @@ func (s *Runner) StartFor(w *core.Write, tenant, model, trigger string, work fun
 	if running := s.training[model]; running != nil {
 		return nil, decision.Errorf(decision.KindConflict, "the model is being trained already, by job %s", running.ID)
 	}
-	if own, free := s.underWayOf(tenant), maxJobsQueued+s.workers-len(s.training); own >= free {
+	if own, free := s.underWayOf(of), maxJobsQueued+s.workers-len(s.training); own >= free {
 		return nil, decision.Errorf(decision.KindUnavailable, "%d trainings of the tenant wait already, and %d of others", own, len(s.training)-own)
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
 	j := &Job{
-		ID: core.NewID("job"), tenant: tenant, model: model, trigger: trigger, once: once, cancel: cancel,
+		ID: core.NewID("job"), tenant: of, model: model, trigger: trigger, once: once, cancel: cancel,
 		owner: s.Owner(tenant), turn: make(chan struct{}), Done: make(chan struct{}), status: JobQueued, created: decision.TimeOf(time.Now()),
 	}
 	j.place = s.nextPlace(j)
@@ -157,7 +167,7 @@ func (s *Runner) nextPlace(j *Job) uint64 {
 
 // repeated returns the job that a request with this idempotency key started in the
 // last 24 hours, unless it failed: then it may be tried again.
-func (s *Runner) repeated(tenant string, once onceKey) (*Job, error) {
+func (s *Runner) repeated(tenant tenantKey, once onceKey) (*Job, error) {
 	if once.key == "" {
 		return nil, nil
 	}
@@ -277,7 +287,7 @@ func (s *Runner) UnderWay() int {
 }
 
 // underWayOf counts a tenant's trainings. The caller holds the lock.
-func (s *Runner) underWayOf(tenant string) (n int) {
+func (s *Runner) underWayOf(tenant tenantKey) (n int) {
 	for _, j := range s.training {
 		if j.tenant == tenant {
 			n++
@@ -297,7 +307,7 @@ func (s *Runner) Close() {
 func (s *Runner) find(tenant, id string) (*Job, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if j := s.byID[id]; j != nil && j.tenant == tenant {
+	if j := s.byID[id]; j != nil && j.tenant == s.keyOf(tenant) {
 		return j, nil
 	}
 	return nil, decision.Errorf(decision.KindNotFound, "job %q does not exist", id)

@@ -392,6 +392,34 @@ func TestLimitedKeys(t *testing.T) {
 	}
 }
 
+// Summaries are of all families, so a limited key gets them neither in a ranking nor through an
+// input that it gives its model.
+func TestALimitedKeySeesNoSummaries(t *testing.T) {
+	a := startAPI(t)
+	a.create(`{"key":"mine","name":"mine","modelType":"logistic_regression","family":"cards"}`)
+	a.create(`{"key":"other","name":"other","modelType":"thompson_bandit","family":"loans"}`)
+	a.must(201, post, "/api/v1/respond", a.service, `{"customerId":"c","offerId":"loan","outcome":"accept","modelId":"other"}`)
+	var team struct{ Key string }
+	a.must(201, post, "/api/v1/api-keys", a.admin, `{"name":"team","role":"editor","families":["cards"]}`).into(t, &team)
+	const model = "/api/v1/algorithm-models/mine"
+	rank := func() {
+		t.Helper()
+		for key, want := range map[string]bool{a.service: true, team.Key: false} {
+			r := a.must(200, post, model+"/score-offer-set?explain=true", key, `{"customerId":"c","offers":[{"id":"loan"}]}`)
+			if got := bytes.Contains(r.body, []byte(`"interactionFeatures"`)); got != want {
+				t.Errorf("got %s, want interactionFeatures: %v", r.body, want)
+			}
+		}
+	}
+	rank()
+	inputs := func(names string) string { return `{"interactionFeatures":{"features":[` + names + `]}}` }
+	a.must(403, put, model, team.Key, inputs(`"positives"`))
+	a.must(200, put, model, a.editor, inputs(`"positives","impressions"`))
+	rank()
+	a.must(403, put, model, team.Key, inputs(`"positives","negatives"`))
+	a.must(200, put, model, team.Key, inputs(`"interaction.positives"`)) // it may keep or remove what it was given
+}
+
 // Who may change a model, and not promote one, makes no champion of another family.
 func TestMovingAModelIsNoPromotion(t *testing.T) {
 	a := startAPI(t)

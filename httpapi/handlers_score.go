@@ -148,6 +148,11 @@ func (s *Server) answerRanking(rq *request) error {
 	if err := s.engine.Rank(rq.ctx, &rq.score.request, &rq.score.answer); err != nil {
 		return err
 	}
+	if rq.principal.Scope != nil { // a summary counts the outcomes of all families
+		for i := range rq.score.answer.Ranked {
+			rq.score.answer.Ranked[i].HasHistory = false
+		}
+	}
 	if rq.out = appendRanking(rq.out, &rq.score.request, &rq.score.answer); len(rq.out) > scoring.MaxAnswer {
 		return scoring.ErrAnswerTooLarge
 	}

@@ -5756,7 +5756,7 @@ components:
         modelState: {oneOf: [{$ref: "#/components/schemas/AnyObject"}, {type: "null"}]}
         learningConfig: {$ref: "#/components/schemas/LearningConfig"}
         outcomeWeights: {$ref: "#/components/schemas/OutcomeWeights"}
-        interactionFeatures: {oneOf: [{$ref: "#/components/schemas/FreeObject"}, {type: "null"}], description: "`features` names what the customer did with the offer before, as inputs: impressions, positives, negatives, positiveRate, daysSinceContact. Not for a contextual_bandit"}
+        interactionFeatures: {oneOf: [{$ref: "#/components/schemas/FreeObject"}, {type: "null"}], description: "`features` names what the customer did with the offer before, as inputs: impressions, positives, negatives, positiveRate, daysSinceContact. Not for a contextual_bandit. They count the outcomes of all families, so a limited key cannot add one (403)"}
         evolutionConfig: {oneOf: [{$ref: "#/components/schemas/FreeObject"}, {type: "null"}], description: "`autoEvolve` (false), `targetTier` (gradient_boosted), `skipTiers` (false) and `thresholds` (100, 1000 and 5000 samples), as in EvolutionConfig"}
     TimeWindow: {type: object, description: the last day, properties: {from: {$ref: "#/components/schemas/Time"}, to: {$ref: "#/components/schemas/Time"}}}
     PredictorBin:
@@ -6187,6 +6187,7 @@ components:
         experimentId: *experimentId
     InteractionFeatures:
       type: object
+      description: what the customer did with the offer, in all families. Absent without a history, and for a key that is limited to families
       required: [impressions, positives, negatives, positiveRate, lastContactAt]
       properties: &summary
         impressions: {type: integer, format: int64}
@@ -6477,7 +6478,7 @@ components:
           type: [array, "null"]
           maxItems: 100
           items: {type: string, minLength: 1, maxLength: 255}
-          description: the families whose models the key may use; with this or optimizations it can do nothing else
+          description: the families whose models the key may use; with this or optimizations it can do nothing else. Its rankings have no interactionFeatures, but the scores of a model that has them as inputs reveal them
         optimizations:
           type: [array, "null"]
           maxItems: 100

@@ -46,7 +46,7 @@ type keysCreate struct {
 	connection   `embed:""`
 	Name         string        `arg:"" help:"What the key is for."`
 	Role         string        `required:"" enum:"admin,editor,viewer,service" help:"What it may do: ${enum}. Applications get service: it scores and records outcomes, and reads nothing."`
-	Family       []string      `placeholder:"NAME" help:"Limit it to the models of this family; may be repeated."`
+	Family       []string      `placeholder:"NAME" help:"Limit it to the models of this family; may be repeated. Its rankings have no interactionFeatures."`
 	Optimization []string      `placeholder:"ID" help:"Limit it to this optimization; may be repeated."`
 	ExpiresIn    time.Duration `placeholder:"720h" help:"When it ends; at the latest with the key that makes it."`
 }

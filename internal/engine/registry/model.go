@@ -133,13 +133,17 @@ func (s *Registry) UpdateModel(ctx context.Context, w core.Write, id string, f c
 }
 
 // withinScope reports whether a key may change a model so. What a model learns from can be read
-// from it, so a limited key adds no other family to that.
+// from it, so a limited key adds no other family to that, and no input from the customers'
+// summaries, which count the outcomes of all families.
 func withinScope(scope *catalogue.KeyScope, old, next *catalogue.Model) bool {
 	if scope == nil {
 		return true
 	}
 	was, _ := modelconfig.SpecOf(old)
 	is, _ := modelconfig.SpecOf(next) // what is not valid is refused later
+	if slices.ContainsFunc(is.InteractionInputs, func(name string) bool { return !slices.Contains(was.InteractionInputs, name) }) {
+		return false
+	}
 	return scope.HasFamily(next.Family) && !slices.ContainsFunc(is.Filter.Families, func(family string) bool {
 		return !scope.HasFamily(family) && !slices.Contains(was.Filter.Families, family)
 	})

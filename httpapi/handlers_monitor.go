@@ -56,7 +56,7 @@ func (s *Server) listAlerts(rq *request) error {
 			return err
 		}
 	}
-	f.Severity = monitoring.Severity(severity)
+	f.ModelID, f.Severity = rq.modelID(f.ModelID), monitoring.Severity(severity)
 	switch state {
 	case "":
 		f.State = monitoring.AlertOpen

@@ -43,6 +43,9 @@ func TestMonitoringAndAlerts(t *testing.T) {
 	if len(l.Data) != 1 || l.Data[0].ModelID != id || l.Data[0].ModelKey != "card" || l.Data[0].ID == "" || l.Data[0].State != "open" {
 		t.Errorf("alerts: got %+v, want one of model %s", l, id)
 	}
+	if a.must(200, get, "/api/v1/alerts?severity=critical&rule=one_class&modelId=card", a.viewer, "").into(t, &l); len(l.Data) != 1 {
+		t.Errorf("alerts by the model's key: got %+v, want one", l)
+	}
 	a.must(200, get, "/api/v1/alerts?state=closed", a.viewer, "").into(t, &l)
 	if len(l.Data) != 0 {
 		t.Errorf("closed alerts: got %+v, want none", l)

@@ -622,7 +622,7 @@ paths:
       description: The rules that models break now, by model. Paused and archived models have none. An alert that was put off has `snoozedUntil`.
       parameters:
         - {name: rule, in: query, schema: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing, answers_late]}}
-        - {name: modelId, in: query, description: "the id of a model, not its key", schema: {type: string, maxLength: 255}}
+        - {name: modelId, in: query, description: the id or the key of a model, schema: {type: string, maxLength: 255}}
         - {name: severity, in: query, schema: {type: string, enum: [info, warning, critical]}}
         - {name: state, in: query, description: "those that stand, the newest 20 of each model that were closed, or both", schema: {type: string, enum: [open, closed, all], default: open}}
         - {$ref: "#/components/parameters/Limit"}

@@ -309,14 +309,15 @@ func (d *decoder) finite() float64 {
 	return v
 }
 
-// whole reads an integer of least to most.
+// whole reads an integer of least to most. 72.0 is one, as in JSON Schema.
 func (d *decoder) whole(least, most uint64) uint64 {
 	if !d.expect('0', "a whole number") {
 		return 0
 	}
 	digits := alias(d.Skip())
-	v, err := strconv.ParseUint(digits, 10, 64)
-	if err != nil || v < least || v > most {
+	integer, fraction, _ := strings.Cut(digits, ".")
+	v, err := strconv.ParseUint(integer, 10, 64)
+	if err != nil || strings.Trim(fraction, "0") != "" || v < least || v > most {
 		d.wrongf("must be a whole number from %d to %d, got %s", least, most, clip(digits))
 		return least
 	}

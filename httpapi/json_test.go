@@ -150,3 +150,16 @@ func BenchmarkDecodeScore(b *testing.B) {
 		}
 	}
 }
+
+// Python writes a float that is whole as 72.0.
+func TestWholeNumbers(t *testing.T) {
+	for text, valid := range map[string]bool{"72": true, "72.0": true, "72.000": true, "72.5": false, "72.01": false, "72.0e1": false, "-72.0": false, "721.0": false} {
+		var d decoder
+		if err := d.begin([]byte(text), false); err != nil {
+			t.Fatal(err)
+		}
+		if got := d.whole(1, 720); (d.err() == nil) != valid || valid && got != 72 {
+			t.Errorf("%s: got %d, %v, want it valid: %v", text, got, d.err(), valid)
+		}
+	}
+}

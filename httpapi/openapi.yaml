@@ -3884,7 +3884,7 @@ paths:
         From what was observed so far, or from what the organization's warehouse has, where there is a connection: 409 where that is not as defined, 503 where it
         cannot be read now, and the model stays as it was. One training at a time (409); without an observation, and of an archived model: 409. `bias` widens what is drawn
         for the levels of a design factor, so that it is explored more; a training without it goes back to none.
-        A repeated request trains again, also with the same `Idempotency-Key`.
+        A request that is repeated with its `Idempotency-Key` gets the answer of the first training, unless that failed. Only the node that trained knows the key, until it restarts: another one trains again.
       parameters:
         - {$ref: "#/components/parameters/V2ModelID"}
         - {$ref: "#/components/parameters/Tenant"}

@@ -848,3 +848,26 @@ func TestPatchRefusesWhatCannotChange(t *testing.T) {
 	a.must(200, patch, path, a.editor, body)
 	a.must(200, patch, path, a.editor, `{"excluded_combinations":[]}`)
 }
+
+func TestATrainingHonoursTheIdempotencyKey(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(fmt.Sprintf(pageBody, "cmab", 0))
+	train := "/api/v2/models/" + o.ModelID + "/train"
+	a.must(409, post, train, a.editor, "", "Idempotency-Key: one") // a failure may be tried again
+	exposures, _ := seen(o.ID, `{"headline":"short","badge":true}`, 0, 3, 0, func(i int) string { return fmt.Sprint("v", i) })
+	a.ingested("exposures", exposures)
+	for _, tc := range []struct {
+		key       string
+		trainings int
+	}{{"one", 1}, {"one", 1}, {"two", 2}} {
+		var trained struct{ Status string }
+		var log struct{ Total int }
+		r := a.must(200, post, train, a.editor, "", "Idempotency-Key: "+tc.key)
+		r.into(t, &trained)
+		a.must(200, get, "/api/v1/audit-logs?action=train", a.admin, "").into(t, &log)
+		if log.Total != tc.trainings || trained.Status != "trained" || r.header.Get("X-Applied-Index") == "" {
+			t.Errorf("key %s: got %d trainings and %s, want %d", tc.key, log.Total, r.body, tc.trainings)
+		}
+	}
+	a.must(409, post, train, a.editor, `{"bias":{"badge":1}}`, "Idempotency-Key: one")
+}

@@ -155,7 +155,7 @@ func TestResetLearning(t *testing.T) {
 func (n *node) occupy() (release func()) {
 	n.t.Helper()
 	running, over := make(chan struct{}), make(chan struct{})
-	if _, err := n.Jobs.Start("nobody", core.NewID("nothing"), jobs.TriggerRequest, func(ctx context.Context, _ *jobs.Job) error {
+	if _, err := n.Jobs.StartFor(&core.Write{}, "nobody", core.NewID("nothing"), jobs.TriggerRequest, func(ctx context.Context, _ *jobs.Job) error {
 		close(running)
 		select {
 		case <-over:

@@ -22,6 +22,8 @@ type Result struct {
 	Model       *catalogue.Model
 	SampleCount int
 	Metrics     learn.Metrics
+	// Optimization is, instead of all that, an optimization's model as the training left it.
+	Optimization any
 }
 
 // The job statuses.
@@ -119,12 +121,7 @@ func NewRunner(workers int) *Runner {
 	}
 }
 
-// Start queues work for a model that has none under way.
-func (s *Runner) Start(tenant, model, trigger string, work func(context.Context, *Job) error) (*Job, error) {
-	return s.StartFor(&core.Write{}, tenant, model, trigger, work)
-}
-
-// StartFor is start for a request that may be repeated: the same idempotency key
+// StartFor queues work for a model that has none under way. A request with the same idempotency key
 // finds the job that it started.
 func (s *Runner) StartFor(w *core.Write, tenant, model, trigger string, work func(context.Context, *Job) error) (*Job, error) {
 	s.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 )
 
 // A trainer that does not end although its job is cancelled keeps neither other trainings
@@ -15,7 +16,7 @@ func TestATrainerThatDoesNotEnd(t *testing.T) {
 	s := NewRunner(1)
 	s.Patience = 0
 	started, release, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
-	stuck, err := s.Start("t1", "stuck", TriggerRequest, func(context.Context, *Job) error {
+	stuck, err := s.StartFor(&core.Write{}, "t1", "stuck", TriggerRequest, func(context.Context, *Job) error {
 		defer close(ended)
 		close(started)
 		<-release
@@ -30,10 +31,10 @@ func TestATrainerThatDoesNotEnd(t *testing.T) {
 	if got := stuck.Snapshot(); got.Status != JobCancelled {
 		t.Errorf("the job = %+v, want it cancelled", got)
 	}
-	if _, err := s.Start("t1", "stuck", TriggerRequest, nil); decision.KindOf(err) != decision.KindConflict {
+	if _, err := s.StartFor(&core.Write{}, "t1", "stuck", TriggerRequest, nil); decision.KindOf(err) != decision.KindConflict {
 		t.Errorf("another training of the model = %v, want a conflict while the first goes on", err)
 	}
-	next, err := s.Start("t1", "next", TriggerRequest, func(context.Context, *Job) error { return nil })
+	next, err := s.StartFor(&core.Write{}, "t1", "next", TriggerRequest, func(context.Context, *Job) error { return nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +53,7 @@ func TestATenantDoesNotFillTheQueue(t *testing.T) {
 	defer r.Close()
 	wait := func(ctx context.Context, _ *Job) error { <-ctx.Done(); return ctx.Err() }
 	start := func(tenant string, i int) error {
-		_, err := r.Start(tenant, fmt.Sprint(tenant, i), TriggerRequest, wait)
+		_, err := r.StartFor(&core.Write{}, tenant, fmt.Sprint(tenant, i), TriggerRequest, wait)
 		return err
 	}
 	fill := func(tenant string) (n int) {
@@ -81,7 +82,7 @@ func TestTenantsTakeTurns(t *testing.T) {
 	r.Owner = func(tenant string) string { return strings.TrimSuffix(tenant, "-sandbox") }
 	running, end := make(chan string), make(chan struct{})
 	start := func(tenant, model string) *Job {
-		j, err := r.Start(tenant, model, TriggerRequest, func(context.Context, *Job) error {
+		j, err := r.StartFor(&core.Write{}, tenant, model, TriggerRequest, func(context.Context, *Job) error {
 			running <- model
 			<-end
 			return nil

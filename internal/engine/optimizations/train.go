@@ -44,17 +44,18 @@ func (s *Optimizations) train(ctx context.Context, w core.Write, id, trigger str
 		return nil, core.Receipt{}, err
 	}
 	t := &training{optimizations: s, rt: rt, write: w, modelID: id, bias: bias}
-	t.write.IdempotencyKey = "" // a training again is another training
+	t.write.IdempotencyKey = "" // the job has it: the commands of a training are several
 	if t.options.Bias, err = posterior.ParseBias(rt.Plan.Space, bias); err != nil {
 		return nil, core.Receipt{}, err
 	}
-	j, err := s.jobs.Start(rt.TenantID, id, trigger, t.run)
+	j, err := s.jobs.StartFor(&w, rt.TenantID, id, trigger, t.run)
 	if err != nil {
 		return nil, core.Receipt{}, err
 	}
 	select {
 	case <-j.Done:
-		return t.model, t.receipt, j.Err
+		trained, _ := j.Result.Optimization.(*optimization.Model) // nil after a failure
+		return trained, j.Receipt, j.Err
 	case <-ctx.Done():
 		return nil, core.Receipt{}, &decision.Error{
 			Kind: decision.KindUnavailable, Msg: "the training did not end in time; it goes on as job " + j.ID, Err: ctx.Err(),
@@ -70,8 +71,6 @@ type training struct {
 	modelID       string
 	bias          map[string]float64
 	options       posterior.Options
-	model         *optimization.Model // as the training left it
-	receipt       core.Receipt
 }
 
 func (t *training) run(ctx context.Context, j *jobs.Job) error {
@@ -89,7 +88,7 @@ func (t *training) run(ctx context.Context, j *jobs.Job) error {
 	}
 	result.ModelID, result.Run = t.modelID, begun.Model.Run
 	// From here on a cancel comes too late: the job says what the log says.
-	t.model, t.receipt, err = core.Do[*optimization.Model](context.WithoutCancel(ctx), t.optimizations.Core, t.write.Header(command.KindInstallOptimizationTraining), result)
+	j.Result.Optimization, j.Receipt, err = core.Do[*optimization.Model](context.WithoutCancel(ctx), t.optimizations.Core, t.write.Header(command.KindInstallOptimizationTraining), result)
 	return err
 }
 

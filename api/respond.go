@@ -72,6 +72,7 @@ type Interaction struct {
 	PlacementID     string          `json:"placementId"`
 	Direction       string          `json:"direction"`
 	ModelID         string          `json:"modelId"`
+	Family          string          `json:"family"`
 	DecisionID      string          `json:"decisionId"`
 	ImportID        string          `json:"importId"`
 	Outcome         string          `json:"outcome"`

@@ -60,6 +60,7 @@ func appendInteraction(dst []byte, o *decision.Outcome) []byte {
 	dst = jsontext.AppendNullable(dst, "placementId", o.PlacementID)
 	dst = jsontext.AppendNullable(dst, "direction", o.Direction.String())
 	dst = jsontext.AppendNullable(dst, "modelId", o.ModelID)
+	dst = jsontext.AppendNullable(dst, "family", o.Family)
 	dst = jsontext.AppendNullable(dst, "decisionId", o.DecisionID)
 	dst = jsontext.AppendNullable(dst, "importId", o.ImportID)
 	dst = jsontext.AppendText(dst, "outcome", o.Type)

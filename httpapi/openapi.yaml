@@ -6420,6 +6420,7 @@ components:
         placementId: {type: [string, "null"]}
         direction: {type: [string, "null"], enum: [inbound, outbound, null]}
         modelId: {type: [string, "null"]}
+        family: {type: [string, "null"], description: of the model when the outcome was recorded}
         decisionId: {type: [string, "null"]}
         importId: {type: [string, "null"]}
         offerAttributes: {$ref: "#/components/schemas/Attributes"}

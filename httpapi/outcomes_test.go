@@ -245,3 +245,14 @@ func TestDecodedOutcomesCountAsBodies(t *testing.T) {
 	a.must(200, post, bulk, a.service, body)
 	waitFor(t, func() bool { return a.bodies.used.Load() == 0 })
 }
+
+func TestTheHistoryHasTheFamily(t *testing.T) {
+	a := startAPI(t)
+	id := a.create(`{"key":"m","name":"m","modelType":"thompson_bandit","family":"cards"}`)
+	a.must(200, post, "/api/v1/algorithm-models/"+id+"/score-offer-set", a.service, `{"customerId":"c","decisionId":"d","offers":[{"id":"o"}]}`)
+	a.must(201, post, "/api/v1/respond", a.service, `{"decisionId":"d","outcome":"accept"}`)
+	var history struct{ Data []struct{ Family string } }
+	if a.must(200, get, "/api/v1/interaction-history", a.viewer, "").into(t, &history); len(history.Data) != 1 || history.Data[0].Family != "cards" {
+		t.Errorf("got %+v, want one outcome of the family cards", history.Data)
+	}
+}

@@ -116,7 +116,7 @@ func newFake(t *testing.T) *fakeEngine {
 		"DELETE /api/v1/api-keys/key_1":      {204, ""},
 		"DELETE /api/v1/customers/C7":        {204, ""},
 		"POST /api/v1/respond/bulk":          {200, `{"processed":2,"succeeded":1,"failed":1,"duplicates":0,"errors":[{"index":1,"error":{"code":"BAD_REQUEST","message":"outcome: unknown"}}]}`},
-		"GET /api/v1/interaction-history": {200, page(`{"interactionId":"int_1","customerId":"C7","offerId":null,"outcome":"accept","classification":"positive","conversionValue":90,
+		"GET /api/v1/interaction-history": {200, page(`{"interactionId":"int_1","customerId":"C7","offerId":null,"family":"cards","outcome":"accept","classification":"positive","conversionValue":90,
 			"attributes":{"age":38},"context":{},"offerAttributes":{},"joined":true,"timestamp":"2026-01-20T10:00:00.000Z"}`)},
 		"DELETE /api/v1/imports/july":                 {200, `{"importId":"july","outcomes":70000,"complete":true,"modelsToTrain":[{"id":"model_1","key":"cards"}]}`},
 		"GET /api/v1/algorithm-models":                {200, page(modelJSON)},
@@ -617,7 +617,7 @@ func TestExportOutcomes(t *testing.T) {
 		t.Fatal(err)
 	}
 	value, at := 90.0, time.Date(2026, 1, 20, 10, 0, 0, 0, time.UTC).UnixMilli()
-	want := historyfile.Row{InteractionID: "int_1", Timestamp: at, CustomerID: "C7", Outcome: "accept", Classification: "positive", ConversionValue: &value, Attributes: `{"age":38}`, Context: "{}", OfferAttributes: "{}", Joined: true}
+	want := historyfile.Row{InteractionID: "int_1", Timestamp: at, CustomerID: "C7", Family: "cards", Outcome: "accept", Classification: "positive", ConversionValue: &value, Attributes: `{"age":38}`, Context: "{}", OfferAttributes: "{}", Joined: true}
 	if len(rows) != 1 || !reflect.DeepEqual(rows[0], want) {
 		t.Errorf("got %+v, want %+v", rows, want)
 	}

@@ -58,6 +58,7 @@ type Row struct {
 	Context         string   `parquet:"context"`
 	OfferAttributes string   `parquet:"offerAttributes"`
 	Joined          bool     `parquet:"joined"`
+	Family          string   `parquet:"family,optional,dict"`
 }
 
 type parquetWriter struct{ out *parquet.GenericWriter[Row] }
@@ -70,7 +71,7 @@ func (w parquetWriter) Write(page []api.Interaction) error {
 			InteractionID: o.InteractionID, Timestamp: int64(o.Timestamp), CustomerID: o.CustomerID, OfferID: o.OfferID, CategoryID: o.CategoryID,
 			ChannelID: o.ChannelID, PlacementID: o.PlacementID, Direction: o.Direction, ModelID: o.ModelID, DecisionID: o.DecisionID, ImportID: o.ImportID,
 			Outcome: o.Outcome, Classification: o.Classification, ConversionValue: o.ConversionValue,
-			Attributes: string(o.Attributes), Context: string(o.Context), OfferAttributes: string(o.OfferAttributes), Joined: o.Joined,
+			Attributes: string(o.Attributes), Context: string(o.Context), OfferAttributes: string(o.OfferAttributes), Joined: o.Joined, Family: o.Family,
 		}
 	}
 	_, err := w.out.Write(rows)

@@ -89,6 +89,24 @@ type Key struct {
 	Secret string `json:"key,omitempty"`
 }
 
+// MadeByKey is what a key made and what outlives it, oldest first. It includes what the keys that
+// it made have made, also those that are revoked.
+type MadeByKey struct {
+	Keys     []Made `json:"keys"`     // that are valid
+	Webhooks []Made `json:"webhooks"` // also those that it only changed
+	// Complete is false if the audit log is younger than the key, or there are too many keys to list.
+	Complete bool `json:"complete"`
+}
+
+// Made is a key or a webhook, with the audit log's last entry of a change to it by one of these keys.
+type Made struct {
+	ID     string `json:"id"`
+	Name   string `json:"name"`   // of a webhook: its host
+	Action string `json:"action"` // create or update
+	KeyID  string `json:"keyId"`  // the key that did it
+	At     Time   `json:"at"`
+}
+
 // Identity is what a key may know of itself and of the node that it asks.
 type Identity struct {
 	TenantID      *string  `json:"tenantId"` // nil: the operator without a selected tenant

@@ -62,6 +62,8 @@ var bodies = []struct {
 	{"Identity", Identity{}},
 	{"KeyCreate", NewKey{}},
 	{"Key NewKey", Key{}},
+	{"MadeByKey", MadeByKey{}},
+	{"Made", Made{}},
 	{"Sandbox", Sandbox{}},
 	{"TenantInfo", Tenant{}},
 	{"AuditLog", AuditPage{}},

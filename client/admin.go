@@ -94,3 +94,8 @@ func freeID(parameter, id string) (segment string, query url.Values) {
 func (c *Keys) Revoke(ctx context.Context, id string, opts ...Option) error {
 	return c.do(ctx, call{method: http.MethodDelete, path: keysPath + "/" + url.PathEscape(id)}, opts, nil)
 }
+
+// Made lists the keys and webhooks that go back to a key and still exist. The key may be revoked.
+func (c *Keys) Made(ctx context.Context, id string, opts ...Option) (api.MadeByKey, error) {
+	return result[api.MadeByKey](ctx, c, call{method: http.MethodGet, path: keysPath + "/" + url.PathEscape(id) + "/made", safe: true}, opts)
+}

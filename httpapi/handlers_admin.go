@@ -44,8 +44,17 @@ func (s *Server) createKey(rq *request) error {
 // maxScopeNames bounds a list of what a key is limited to.
 const maxScopeNames = 100
 
+// revokeKey answers without a body, so a header points to what outlives the key.
 func (s *Server) revokeKey(rq *request) error {
-	return rq.replyDeleted(s.engine.Access.RevokeKey(rq.ctx, rq.write(), rq.param()))
+	receipt, err := s.engine.Access.RevokeKey(rq.ctx, rq.write(), rq.param())
+	if err == nil {
+		rq.link = "</api/v1/api-keys/" + rq.param() + `/made>; rel="related"`
+	}
+	return rq.replyDeleted(receipt, err)
+}
+
+func (s *Server) madeByKey(rq *request) error {
+	return rq.answer(s.engine.Notifications.MadeBy(rq.ctx, rq.tenant(), rq.param(), decision.TimeOf(s.now())))
 }
 
 func (s *Server) listTenants(rq *request) error {

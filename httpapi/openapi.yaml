@@ -2604,6 +2604,7 @@ paths:
       tags: [administration]
       x-role: admin
       summary: Revoke a key
+      description: The keys and the webhooks that it made go on. The header `Link` says where they are listed.
       parameters:
         - {$ref: "#/components/parameters/KeyID"}
         - {$ref: "#/components/parameters/Tenant"}
@@ -2613,6 +2614,7 @@ paths:
         "204":
           description: revoked
           headers:
+            Link: {description: 'what the key made: `</api/v1/api-keys/{id}/made>; rel="related"`', schema: {type: string}}
             X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
             X-Applied-Index: {$ref: "#/components/headers/AppliedIndex"}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2624,6 +2626,38 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/Indeterminate"}
+  /api/v1/api-keys/{id}/made:
+    get:
+      operationId: listMadeByKey
+      tags: [administration]
+      x-role: admin
+      summary: The keys and webhooks that a key made, and that still exist
+      description: |
+        Also of a key that is revoked or has expired. It includes what those keys made in turn, and the webhooks that one of them changed.
+        It reads the tenant's whole audit log.
+      parameters:
+        - {$ref: "#/components/parameters/KeyID"}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/Tenant"}
+        - {$ref: "#/components/parameters/RequestId"}
+        - {$ref: "#/components/parameters/MinIndex"}
+      responses:
+        "200":
+          description: oldest first
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
+            X-Stale: {$ref: "#/components/headers/Stale"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/MadeByKey"}
+              example: {keys: [{id: key_2, name: web shop, action: create, keyId: key_1, at: "2026-03-14T06:00:00.000Z"}], webhooks: [], complete: true}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/RateLimited"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
   /api/v1/sandboxes:
     get:
       operationId: listSandboxes
@@ -6497,6 +6531,22 @@ components:
         expiresAt: {$ref: "#/components/schemas/TimeOrNull"}
         families: {type: array, items: {type: string}, description: what the key is limited to; absent where it is not}
         optimizations: {type: array, items: {type: string}, description: the same}
+    MadeByKey:
+      type: object
+      required: [keys, webhooks, complete]
+      properties:
+        keys: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/Made"}, description: those that are neither revoked nor expired}
+        webhooks: {type: array, items: {$ref: "#/components/schemas/Made"}}
+        complete: {type: boolean, description: "false if the audit log is younger than the key, or there are more than 1000 keys"}
+    Made:
+      type: object
+      required: [id, name, action, keyId, at]
+      properties:
+        id: {type: string}
+        name: {type: string, description: "of a webhook: its host"}
+        action: {type: string, description: "the last that one of these keys did to it: create or update"}
+        keyId: {type: string, description: the key that did it}
+        at: {$ref: "#/components/schemas/Time"}
     NewKey:
       type: object
       required: [id, name, role, prefix, createdAt, expiresAt, key]

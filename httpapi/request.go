@@ -67,6 +67,7 @@ type request struct {
 	ratePolicy   string // and its policy
 	extra        string // put after an error envelope's error
 	etag         string // empty: none
+	link         string // Link header; empty: none
 	policy       string // content security policy of a page; empty: none
 
 	// Working memory of the scoring and outcome handlers.
@@ -123,7 +124,7 @@ func (rq *request) release() {
 	rq.ctx, rq.conn, rq.stream, rq.replyStream = nil, nil, bodyReader{}, nil
 	rq.idempotencyKey, rq.appliedIndex, rq.retryAfter, rq.extra, rq.replySize = "", 0, 0, "", 0
 	rq.stale = false
-	rq.ifNoneMatch, rq.etag, rq.policy = "", "", ""
+	rq.ifNoneMatch, rq.etag, rq.link, rq.policy = "", "", "", ""
 	rq.rateLimit, rq.ratePolicy, rq.lastEventID, rq.keyless, rq.originOK = "", "", "", false, false
 	rq.body = nil
 	if cap(rq.buffer) > keepBytes {

@@ -100,6 +100,7 @@ func (s *Server) apiRoutes() []*route {
 		{method: get, path: "/api/v1/api-keys", access: admin, class: ClassAdmin, handle: s.listKeys},
 		{method: post, path: "/api/v1/api-keys", access: admin, class: ClassAdmin, write: true, secret: true, handle: s.createKey},
 		{method: remove, path: "/api/v1/api-keys/{id}", access: admin, class: ClassAdmin, write: true, handle: s.revokeKey},
+		{method: get, path: "/api/v1/api-keys/{id}/made", access: admin, class: ClassAdmin, strong: true, handle: s.madeByKey},
 		{method: get, path: "/api/v1/sandboxes", access: editor, class: ClassAdmin, handle: s.listSandboxes},
 		{method: post, path: "/api/v1/sandboxes", access: editor, class: ClassWrite, write: true, secret: true, handle: s.createSandbox},
 		{method: remove, path: "/api/v1/sandboxes/{id}", access: editor, class: ClassWrite, write: true, handle: s.deleteSandbox},

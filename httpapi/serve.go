@@ -356,6 +356,9 @@ func (rq *request) send(ctx *fasthttp.RequestCtx) (streams bool) {
 	if rq.etag != "" {
 		h.Set("ETag", rq.etag)
 	}
+	if rq.link != "" {
+		h.Set("Link", rq.link)
+	}
 	index := rq.appliedIndex
 	if rq.stale {
 		h.SetCanonical(headerStale, valueTrue)

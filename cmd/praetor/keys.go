@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +14,8 @@ import (
 type keysCommands struct {
 	Create keysCreate `cmd:"" help:"Create a key; it is shown this once."`
 	List   keysList   `cmd:"" help:"List the keys, without their secrets."`
-	Revoke keysRevoke `cmd:"" help:"Revoke a key at once."`
+	Revoke keysRevoke `cmd:"" help:"Revoke a key at once, and show the keys and webhooks that it made: they go on."`
+	Made   keysMade   `cmd:"" help:"List the keys and webhooks that a key made, also a revoked one."`
 }
 
 type whoamiCommand struct {
@@ -87,5 +89,50 @@ func (c *keysRevoke) Run(ctx limited, env *environment, engine *client.Client) e
 	if err := engine.Keys.Revoke(ctx, c.ID); err != nil {
 		return err
 	}
-	return printDone(env, c.JSON, "revoked", "key", c.ID)
+	made, err := engine.Keys.Made(ctx, c.ID)
+	if err != nil { // as when a key revokes itself
+		fmt.Fprintf(env.err, "The keys and webhooks that it made go on, and could not be listed: %v\nList them with: praetor keys made %s\n", err, c.ID)
+		return printDone(env, c.JSON, "revoked", "key", c.ID)
+	}
+	if c.JSON {
+		return printJSON(env.out, map[string]any{"id": c.ID, "status": "revoked", "made": made})
+	}
+	fmt.Fprintln(env.out, "revoked key", c.ID)
+	return printMade(env.out, made)
+}
+
+type keysMade struct {
+	connection `embed:""`
+	ID         string `arg:"" help:"The key's id."`
+}
+
+func (c *keysMade) Run(ctx limited, env *environment, engine *client.Client) error {
+	made, err := engine.Keys.Made(ctx, c.ID)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return printJSON(env.out, made)
+	}
+	return printMade(env.out, made)
+}
+
+func printMade(out io.Writer, made api.MadeByKey) error {
+	if !made.Complete {
+		fmt.Fprintln(out, "There may be more than is shown here: look through praetor keys list and praetor webhooks list.")
+	}
+	var rows [][]string
+	add := func(kind string, all []api.Made) {
+		for _, m := range all {
+			rows = append(rows, []string{kind, m.ID, m.Name, m.Action, m.KeyID, moment(m.At)})
+		}
+	}
+	add("key", made.Keys)
+	add("webhook", made.Webhooks)
+	if len(rows) == 0 {
+		_, err := fmt.Fprintln(out, "The audit log shows no key and no webhook that it left behind.")
+		return err
+	}
+	fmt.Fprintln(out, "These go back to the key, and go on without it. End them with praetor keys revoke and praetor webhooks delete.")
+	return printTable(out, []string{"TYPE", "ID", "NAME", "ACTION", "BY KEY", "AT"}, rows)
 }

@@ -114,6 +114,7 @@ func newFake(t *testing.T) *fakeEngine {
 		"GET /api/v1/me":                     {200, `{"tenantId":"acme","tenantName":"Acme Bank","role":"editor","keyName":"ci","expiresAt":null,"sandbox":false,"node":"n1","version":"v1"}`},
 		"POST /api/v1/api-keys":              {201, strings.Replace(keyJSON, `"prefix"`, `"key":"prk_secret","prefix"`, 1)},
 		"DELETE /api/v1/api-keys/key_1":      {204, ""},
+		"GET /api/v1/api-keys/key_1/made":    {200, `{"keys":[],"webhooks":[{"id":"wh_1","name":"example.com","action":"update","keyId":"key_1","at":"2026-01-20T10:00:00.000Z"}],"complete":false}`},
 		"DELETE /api/v1/customers/C7":        {204, ""},
 		"POST /api/v1/respond/bulk":          {200, `{"processed":2,"succeeded":1,"failed":1,"duplicates":0,"errors":[{"index":1,"error":{"code":"BAD_REQUEST","message":"outcome: unknown"}}]}`},
 		"GET /api/v1/interaction-history": {200, page(`{"interactionId":"int_1","customerId":"C7","offerId":null,"family":"cards","outcome":"accept","classification":"positive","conversionValue":90,
@@ -238,7 +239,7 @@ func TestCommands(t *testing.T) {
 		{"sandbox list", []string{"GET /api/v1/sandboxes " + tenantKey}, []string{"sandbox_1  2026-01-20 10:00  2026-01-21 10:00"}},
 		{"sandbox delete sandbox_1", []string{"DELETE /api/v1/sandboxes/sandbox_1 " + tenantKey}, []string{"deleted sandbox sandbox_1"}},
 		{"whoami", []string{"GET /api/v1/me " + tenantKey}, []string{"ci with the role editor in Acme Bank (acme), expires never", "node n1, version v1"}},
-		{"keys revoke key_1", []string{"DELETE /api/v1/api-keys/key_1 " + tenantKey}, []string{"revoked key key_1"}},
+		{"keys revoke key_1", []string{"DELETE /api/v1/api-keys/key_1 " + tenantKey, "GET /api/v1/api-keys/key_1/made " + tenantKey}, []string{"revoked key key_1", "There may be more", "webhook  wh_1  example.com  update  key_1"}},
 		{
 			"outcomes undo july", []string{"DELETE /api/v1/imports/july " + tenantKey},
 			[]string{"took back 70000 outcomes of import july", "cards learned from them: praetor models train cards"},

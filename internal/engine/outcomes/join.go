@@ -37,9 +37,9 @@ var errAmbiguous = &decision.Error{Kind: decision.KindConflict, Reason: "decisio
 // join completes outcomes by their decisions: what an outcome brings itself wins. It returns
 // the errors of those that may not have the decision; they are left as they are.
 func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Principal, outcomes []machine.OutcomeInput) (refused map[*decision.Outcome]error) {
-	scope, trials := by.Scope, s.trialsOf(t.ID, by.Scope)
+	scope, running := by.Scope, s.experimentsOf(t.ID, by.Scope)
 	take := func(q *search) {
-		if err := s.take(q, by, &trials); err != nil {
+		if err := s.take(q, by, &running); err != nil {
 			if refused == nil {
 				refused = map[*decision.Outcome]error{}
 			}
@@ -58,7 +58,7 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Princi
 		if o.DecisionID == "" {
 			continue
 		}
-		q := search{Question: questionOf(o, by, &trials), outcome: o}
+		q := search{Question: questionOf(o, by, &running), outcome: o}
 		if q.best = s.pending.Seek(t.Ordinal, t.ID, &q.Question); q.certain() {
 			take(&q)
 		} else {
@@ -81,48 +81,48 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Princi
 	return refused
 }
 
-// trials are the running experiments of a limited key's families. Their challengers may be of other
-// families. The key gets rankings from them, so it may send their outcomes.
-type trials struct {
+// keyExperiments are the running experiments of a limited key's families. Their challengers may be of
+// other families. The key gets rankings from them, so it may send their outcomes.
+type keyExperiments struct {
 	ids      []string
 	families []string // of the key, and of the challengers
 }
 
-func (s *Outcomes) trialsOf(tenantID string, scope *catalogue.KeyScope) (t trials) {
+func (s *Outcomes) experimentsOf(tenantID string, scope *catalogue.KeyScope) (running keyExperiments) {
 	if scope == nil {
-		return t
+		return running
 	}
-	t.families = slices.Clip(scope.Families)
+	running.families = slices.Clip(scope.Families)
 	for _, own := range scope.Families {
 		x := s.Machine.Directory.Running(tenantID, own)
 		if x == nil {
 			continue
 		}
 		for _, v := range x.Plan.Variants {
-			if family, ok := s.registry.FamilyOf(tenantID, v.ModelID); ok && !slices.Contains(t.families, family) {
-				t.families = append(t.families, family)
+			if family, ok := s.registry.FamilyOf(tenantID, v.ModelID); ok && !slices.Contains(running.families, family) {
+				running.families = append(running.families, family)
 			}
 		}
-		t.ids = append(t.ids, x.ID)
+		running.ids = append(running.ids, x.ID)
 	}
-	return t
+	return running
 }
 
-func questionOf(o *decision.Outcome, by *core.Principal, t *trials) pending.Question {
+func questionOf(o *decision.Outcome, by *core.Principal, running *keyExperiments) pending.Question {
 	q := pending.Question{ID: o.DecisionID, OfferID: o.OfferID, CustomerID: o.CustomerID, ModelID: o.ModelID, Family: o.Family, KeyID: by.ID()}
 	if by.Scope != nil && o.Family == "" {
-		q.Families = t.families
+		q.Families = running.families
 	}
 	return q
 }
 
 // take completes the outcome by the decision that was found, if any.
-func (s *Outcomes) take(q *search, by *core.Principal, t *trials) error {
+func (s *Outcomes) take(q *search, by *core.Principal, running *keyExperiments) error {
 	modelID := cmp.Or(q.outcome.ModelID, q.best.ModelID)
-	inTrial := modelID == q.best.ModelID && slices.Contains(t.ids, q.best.ExperimentID)
+	inExperiment := modelID == q.best.ModelID && slices.Contains(running.ids, q.best.ExperimentID)
 	switch {
 	case q.best.ID == "":
-	case !inTrial && !(by.Scope.HasFamily(q.best.Family) && s.mayTeach(by, modelID)):
+	case !inExperiment && !(by.Scope.HasFamily(q.best.Family) && s.mayTeach(by, modelID)):
 		return core.ErrScope
 	case q.best.Ambiguous:
 		return errAmbiguous

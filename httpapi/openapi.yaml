@@ -984,7 +984,7 @@ paths:
 
         The rollback guard judges a model that is to be champion by what is known, in `metricsSnapshot` or else in the model's metrics: `auc`
         more than 5 % below that of the champion (as it was promoted, or else as it is), `psi.<feature>` over 0.25, `errorRate` over 0.02,
-        `logLoss` more than 10 % above the champion's, `calibration` (mean score by positive rate) 25 % farther from 1 than the champion's.
+        `logLoss` more than 10 % above the champion's, `calibration` (mean score by positive rate; below 1, its inverse) more than 25 % above the champion's.
         It refuses with 400 and the reason `rollback_guard`, and nothing is changed; `bypassRollbackGuard` permits it.
 
         60 requests in any 60 seconds are permitted to a tenant, on all nodes together. Every request with the role counts, refused ones
@@ -5092,9 +5092,9 @@ components:
         conversions: {type: number, format: double, description: the sum of the rewards that were credited}
         rate: {type: [number, "null"], format: double, description: "conversions per exposure; an exposure younger than the conversion window counts by the share of rewards that come within its age"}
         weight: {type: number, format: double, description: "share of all new visitors who are given it by the model: prob_best × (1 − holdout) while live, the share whose winner it is when completed, 0 when archived"}
-        prob_best: {type: number, format: double}
+        prob_best: {type: number, format: double, description: the same for all variants until the model is trained}
         expected_reward_mean: {type: [number, "null"], format: double}
-        expected_reward_lo: {type: [number, "null"], format: double}
+        expected_reward_lo: {type: [number, "null"], format: double, description: of the posterior's central 95 % interval}
         expected_reward_hi: {type: [number, "null"], format: double}
     V2MeasuredLift:
       type: object
@@ -5102,9 +5102,9 @@ components:
       properties:
         lift_percent: {type: [number, "null"], format: double}
         se: {type: [number, "null"], format: double}
-        ci_lower: {type: [number, "null"], format: double}
+        ci_lower: {type: [number, "null"], format: double, description: "of the 95 % interval, for one look that was planned in advance"}
         ci_upper: {type: [number, "null"], format: double}
-        p_value: {type: [number, "null"], format: double}
+        p_value: {type: [number, "null"], format: double, description: "two-sided, for one look"}
         holdout_users: {type: integer, format: int64}
         treated_users: {type: integer, format: int64}
         reason: {type: string, enum: [no_holdout_users, no_treated_users, holdout_not_positive, holdout_not_comparable], description: why lift_percent is null}
@@ -5415,6 +5415,7 @@ components:
         meta: {$ref: "#/components/schemas/V2Meta"}
     V2Interval:
       type: object
+      description: the posterior's mean and its central 95 % interval
       required: [mean, ci_lower, ci_upper]
       properties:
         mean: {type: number, format: double}
@@ -6302,14 +6303,14 @@ components:
       type: object
       required: [accuracy, precision, recall, f1, auc, logLoss, brier, sampleCount, positiveRate, evaluation]
       properties:
-        accuracy: {type: number, format: double}
+        accuracy: {type: number, format: double, description: "with a score of 0.5 or more as a yes, as are precision, recall and f1; where successes are rare, read auc and logLoss"}
         precision: {type: number, format: double}
         recall: {type: number, format: double}
         f1: {type: number, format: double}
-        auc: {type: number, format: double}
+        auc: {type: number, format: double, description: 0.5 with one class alone}
         logLoss: {type: number, format: double}
         brier: {type: number, format: double}
-        sampleCount: {type: integer, format: int64}
+        sampleCount: {type: integer, format: int64, description: "rows that were measured: of a holdout, only those held out"}
         positiveRate: {type: number, format: double}
         calibration: {type: number, format: double, description: "mean score by positive rate: 1 for scores as high as the outcomes"}
         unjoined: {type: integer, format: int64, description: "answers that the training left out because their decisions were not remembered, mostly as they came after the reward window; absent for 0"}
@@ -7006,7 +7007,7 @@ components:
         trafficSplit: {$ref: "#/components/schemas/TrafficSplit"}
         challengers: {oneOf: [{$ref: "#/components/schemas/Challengers"}, {type: "null"}]}
         holdoutPercent: {$ref: "#/components/schemas/Percent"}
-        autoPromote: {type: boolean, description: "promote a challenger that has won by itself; the challengers are of the champion's family then, and neither draft nor archived in the registry when the experiment becomes active. A new one: false unless given"}
+        autoPromote: {type: boolean, description: "promote a challenger that has won by itself: anytime is conclusive, its rate is at least 5 % above the champion's, relatively, and srm does not warn. The challengers are of the champion's family then, and neither draft nor archived in the registry when the experiment becomes active. A new one: false unless given"}
         promoteThreshold: {type: number, format: double, minimum: 0, maximum: 1, description: "least gain in AUC, where it is known of both. A new one: 0.02 unless given"}
         promoteAfterDays: {type: integer, minimum: 0, maximum: 3650, description: "since the start or the last change of the split. A new one: 14 unless given"}
         startedAt: {type: [string, "null"], format: date-time, description: "of a new one with the status active: when it began elsewhere. The outcomes since then that are recorded from now on count. Not in the future"}
@@ -7051,7 +7052,7 @@ components:
         customerId: {type: string}
         variant: {type: string, description: "__champion__, __holdout__ or the key of a challenger"}
         modelId: {type: string, description: of the holdout the champion's}
-        bucket: {type: integer, minimum: 0, maximum: 9999, description: "FNV-1a 64 of {experimentKey}:{customerId} modulo 10 000"}
+        bucket: {type: integer, minimum: 0, maximum: 9999, description: "fmix64 (the finaliser of MurmurHash3) of the FNV-1a 64 of {experimentKey}:{customerId}, modulo 10 000"}
     AnytimeComparison:
       type: object
       description: the comparison with the champion that is right however often somebody looks and whenever they stop; promotions follow it
@@ -7059,7 +7060,7 @@ components:
       properties:
         lower: {type: number, format: double, description: "of the uplift; the intervals of all challengers hold at all times together, with 95 % probability"}
         upper: {type: number, format: double}
-        pValue: {type: number, format: double}
+        pValue: {type: number, format: double, description: "not corrected for several challengers: conclusive needs it below 0.05 over their number"}
         conclusive: {type: boolean, description: the interval does not contain 0 and both variants have 100 samples; the experiment may be ended}
     VariantResult:
       type: object
@@ -7071,7 +7072,7 @@ components:
         positives: {type: integer, format: int64}
         open: {type: integer, format: int64, description: "labelled outcomes that count when the reward windows of their decisions are over; a decision that nobody has answered yet is not among them"}
         rate: {type: number, format: double, description: 0 without samples}
-        ciLower: {type: number, format: double, description: Wilson's interval of 95 %}
+        ciLower: {type: number, format: double, description: "Wilson's interval of 95 %, widened by designEffect"}
         ciUpper: {type: number, format: double}
         uplift: {type: number, format: double, description: of the rate over the champion's}
         upliftLower: {type: number, format: double, description: "95 % interval of the uplift, for one look that was planned in advance"}
@@ -7107,7 +7108,7 @@ components:
         anytime: {$ref: "#/components/schemas/AnytimeComparison"}
     SampleRatio:
       type: object
-      description: sample ratio mismatch, of the customers assigned
+      description: "sample ratio mismatch, by a χ² test against the split: srm of the customers assigned, answers of the samples"
       required: [chiSquare, pValue, warning]
       properties:
         chiSquare: {type: number, format: double}

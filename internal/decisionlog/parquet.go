@@ -57,7 +57,7 @@ type parquetCandidate struct {
 	Impressions   int64    `parquet:"impressions"`
 	Positives     int64    `parquet:"positives"`
 	Negatives     int64    `parquet:"negatives"`
-	LastContactAt int64    `parquet:"lastContactAt,timestamp(millisecond)"`
+	LastContactAt int64    `parquet:"lastContactAt,optional,timestamp(millisecond)"`
 	CategoryID    string   `parquet:"categoryId,optional,dict"`
 }
 

@@ -2,6 +2,7 @@ package decisionlog
 
 import (
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -54,5 +55,44 @@ func TestAFileOfTheLakeIsRefused(t *testing.T) {
 	_, err := ReadAll(t.Context(), []string{path}, func(*Record) error { return nil })
 	if err == nil || !strings.Contains(err.Error(), "lake") || !strings.Contains(err.Error(), "no column type") {
 		t.Errorf("got %v, want an error that names the column and the lake", err)
+	}
+}
+
+// Without a contact the time is null, not 1970. Older builds write 0, and both read the other's files.
+func TestParquetWithoutAContact(t *testing.T) {
+	type required struct {
+		LastContactAt int64 `parquet:"lastContactAt,timestamp(millisecond)"`
+	}
+	type older struct {
+		Type       string     `parquet:"type"`
+		DecisionID string     `parquet:"decisionId"`
+		Candidates []required `parquet:"candidates,list"`
+	}
+	type nullable struct {
+		Candidates []struct {
+			LastContactAt *int64 `parquet:"lastContactAt,optional,timestamp(millisecond)"`
+		} `parquet:"candidates,list"`
+	}
+	old := []older{{TypeDecision, "1", []required{{0}, {7}, {0}}}, {TypeOutcome, "1", []required{}}, {TypeDecision, "2", []required{{9}}}}
+	oldPath, path := filepath.Join(t.TempDir(), "old.parquet"), filepath.Join(t.TempDir(), "new.parquet")
+	if err := parquet.WriteFile(oldPath, old); err != nil {
+		t.Fatal(err)
+	}
+	rows, err := parquet.ReadFile[parquetRow](oldPath)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := parquet.WriteFile(path, rows); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := parquet.ReadFile[older](path); err != nil || !reflect.DeepEqual(got, old) {
+		t.Errorf("an older build reads %v, %v; want %v", got, err, old)
+	}
+	got, err := parquet.ReadFile[nullable](path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if c := got[0].Candidates; c[0].LastContactAt != nil || c[1].LastContactAt == nil {
+		t.Errorf("last contacts %v, want null, then a time", c)
 	}
 }

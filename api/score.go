@@ -39,6 +39,7 @@ type Scored struct {
 	Adapted
 	Explanations []Explanation `json:"explanations"`
 	Missing      []string      `json:"missing"` // inputs of the model that the request does not have
+	Unknown      []string      `json:"unknown"` // inputs with a value that the model does not know
 }
 
 // Adapted says what a score is made of where evidence adapted it.
@@ -100,6 +101,8 @@ type Ranking struct {
 	Degraded        bool `json:"degraded"` // external_endpoint: a score is the fallback
 	// Missing are the model's inputs that the request does not have, with OfferSet.Explain.
 	Missing []string `json:"missing"`
+	// Unknown are those with a value that the model does not know, for at least one offer.
+	Unknown []string `json:"unknown"`
 
 	// Of a family's ranking in an active experiment.
 	Variant      string `json:"variant"`

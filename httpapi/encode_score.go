@@ -35,22 +35,25 @@ func appendReasons(dst []byte, a *scoring.Answer) []byte {
 	} else {
 		dst = appendExplanations(dst, a.Result.Explanations)
 	}
-	return appendMissing(append(dst, ']'), a)
+	return appendInputs(append(dst, ']'), a)
 }
 
-// appendMissing appends which inputs of the model the request does not have.
-func appendMissing(dst []byte, a *scoring.Answer) []byte {
-	for i, name := range a.Missing {
-		if i == 0 {
-			dst = append(dst, `,"missing":[`...)
-		} else {
-			dst = append(dst, ',')
-		}
-		dst = jsontext.AppendString(dst, name)
+// appendInputs appends which inputs of the model the request does not have, and which have
+// values that the model does not know.
+func appendInputs(dst []byte, a *scoring.Answer) []byte {
+	return appendNames(appendNames(dst, `,"missing":[`, a.Missing), `,"unknown":[`, a.Unknown)
+}
+
+// appendNames appends a member that begins with start, unless there are no names.
+func appendNames(dst []byte, start string, names []string) []byte {
+	if len(names) == 0 {
+		return dst
 	}
-	if len(a.Missing) > 0 {
-		dst = append(dst, ']')
+	dst = append(dst, start...)
+	for _, name := range names {
+		dst = append(jsontext.AppendString(dst, name), ',')
 	}
+	dst[len(dst)-1] = ']'
 	return dst
 }
 
@@ -215,7 +218,7 @@ func appendRanking(dst []byte, req *scoring.Request, a *scoring.Answer) []byte {
 		}
 		dst = append(dst, '}')
 	}
-	dst = appendMissing(append(dst, ']'), a)
+	dst = appendInputs(append(dst, ']'), a)
 	if a.Undistinguished {
 		dst = append(dst, `,"undistinguished":true`...)
 	}

@@ -4461,7 +4461,7 @@ components:
     Consistency: {name: consistency, in: query, description: strong makes the read linearizable, schema: {type: string, enum: [local, strong], default: local}}
     Include: {name: include, in: query, description: what to add to the answer, schema: {type: string, enum: [modelState]}}
     Explain: {name: explain, in: query, description: whether to explain the score, schema: {type: boolean, default: true}}
-    ExplainOffers: {name: explain, in: query, description: "whether to explain the score of each offer, and to name the inputs that the request does not have", schema: {type: boolean, default: false}}
+    ExplainOffers: {name: explain, in: query, description: "whether to explain the score of each offer, and to name the inputs that the request does not have, or has with a value that the model does not know", schema: {type: boolean, default: false}}
     DryRun: {name: dryRun, in: query, description: "true leaves no trace: the decision has no id, is not counted, logged or remembered, and assigns the customer to no experiment", schema: {type: boolean, default: false}}
     Async: {name: async, in: query, description: true answers at once with a job, schema: {type: boolean, default: false}}
     Force: {name: force, in: query, description: "true also deletes a model that a running experiment uses, and completes the experiment; 409 otherwise", schema: {type: boolean, default: false}}
@@ -6133,6 +6133,7 @@ components:
         expected: {type: number, format: double, minimum: 0, maximum: 1, description: "contextual_bandit: the expected success rate, of which the score is a draw"}
         decisionId: {type: string, description: "the request's; where decisions are logged and it has none, a new one for the outcomes to name"}
         missing: &missing {type: array, items: {type: string}, description: "the model's inputs that the request does not have"}
+        unknown: &unknown {type: array, items: {type: string}, description: "with explanations: the inputs with a value that the model does not know. A text where it reads numbers counts as missing. A category that it has not learned adds nothing, but `bayesian` gives it the Laplace mass: where successes are rare, that score is far too high"}
         explanations: &explanations
           type: array
           items:
@@ -6211,6 +6212,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/OfferScore"}
         missing: *missing
+        unknown: *unknown
         undistinguished: {type: boolean, description: "true when all offers have the same score, because no input of the model tells them apart; without values they are in the order of the request"}
         degraded: {type: boolean, description: any of the scores is}
     FamilyRanking:
@@ -6276,6 +6278,7 @@ components:
         propensity: {type: number, format: double}
         baseline: {type: number, format: double}
         missing: *missing
+        unknown: *unknown
         explanations: *explanations
         error: {$ref: "#/components/schemas/EntryError"}
     BatchResult:

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 	"time"
 
@@ -122,4 +123,58 @@ func TestOffersWithValues(t *testing.T) {
 		a.must(400, post, rank, a.viewer, `{"offers":[`+offers+`]}`)
 	}
 	a.must(200, post, rank+"?explain=true", a.viewer, `{"offers":[{"id":"a","value":null},{"id":"b","categoryId":"c"}],"channelId":"web"}`)
+}
+
+// A number as text and a category that a model has not learned change its score, so the answer names them.
+func TestAnAnswerNamesUnknownValues(t *testing.T) {
+	a := startAPI(t)
+	const models = "/api/v1/algorithm-models"
+	ids := map[string]string{}
+	for _, kind := range []string{"bayesian", "logistic_regression", "online_learner", "contextual_bandit"} {
+		ids[kind] = a.create(fmt.Sprintf(`{"key":%[1]q,"name":"M","modelType":%[1]q}`, kind))
+	}
+	outcomes := make([]string, 240)
+	for i := range outcomes {
+		outcomes[i] = fmt.Sprintf(`{"customerId":"c%d","offerId":"loan","outcome":%q,"attributes":{"income":%[1]d,"region":%[3]q,"tags":["a","b"]}}`,
+			i, []string{"accept", "dismiss", "dismiss"}[i%3], []string{"north", "south"}[i%2])
+	}
+	a.must(200, post, "/api/v1/respond/bulk", a.editor, `{"outcomes":[`+strings.Join(outcomes, ",")+`]}`)
+	for _, id := range ids {
+		a.must(200, post, models+"/"+id+"/train", a.editor, `{}`)
+	}
+	ids["scorecard"] = a.create(`{"key":"card","name":"M","modelType":"scorecard","config":{"rules":[
+		{"field":"income","operator":"gt","value":50,"points":10},{"field":"region","operator":"eq","value":"north","points":10}]}}`)
+	ids["gradient_boosted"] = a.create(`{"key":"trees","name":"M","modelType":"gradient_boosted","modelState":{"feature_names":["income"],"trees":[{"tree_structure":
+		{"split_feature":0,"threshold":50,"decision_type":"<=","default_left":true,"missing_type":"NaN","left_child":{"leaf_value":-1},"right_child":{"leaf_value":1}}}]}}`)
+
+	for kind, id := range ids {
+		categories := "region tags"
+		if kind == "scorecard" || kind == "gradient_boosted" {
+			categories = ""
+		}
+		for attributes, want := range map[string]string{
+			`{"income":70,"region":"north","tags":["a"],"other":"x"}`: "",
+			`{"tags":[]}`:                                        "",
+			`{"income":"70","region":"south"}`:                   "income",
+			`{"income":70,"region":"east","tags":["a","y","z"]}`: categories,
+		} {
+			for route, body := range map[string]string{
+				"score":                        `{"offerId":"loan","attributes":` + attributes + `}`,
+				"score-offer-set?explain=true": `{"offers":[{"id":"loan"}],"customerAttributes":` + attributes + `}`,
+			} {
+				var got struct{ Unknown []string }
+				a.must(200, post, models+"/"+id+"/"+route, a.viewer, body).into(t, &got)
+				if strings.Join(got.Unknown, " ") != want {
+					t.Errorf("%s, %s of %s: unknown %q, want %q", kind, route, attributes, got.Unknown, want)
+				}
+			}
+		}
+	}
+
+	var got struct{ Unknown []string }
+	a.must(200, post, models+"/"+ids["online_learner"]+"/score-offer-set?explain=true", a.viewer,
+		`{"offers":[{"id":"new"},{"id":"loan"},{"id":"newer"}],"customerAttributes":{"region":"east"}}`).into(t, &got)
+	if want := "offer.id region"; strings.Join(got.Unknown, " ") != want {
+		t.Errorf("a ranking with new offers: unknown %q, want %q", got.Unknown, want)
+	}
 }

@@ -80,7 +80,7 @@ func New(engine *client.Client, role, version string, explain func(error) string
 	addTool(s, "experiment_results", "How the variants of an experiment do, and whether the difference is real.", func(ctx context.Context, in experimentOnly) (any, error) {
 		return engine.Experiments.Results(ctx, in.Experiment)
 	})
-	addTool(s, "rank", "Which offer a customer would get, and why. It leaves no trace. Give what the application sends: missing names the inputs that the ranking lacks.", func(ctx context.Context, in customerOffers) (any, error) {
+	addTool(s, "rank", "Which offer a customer would get, and why. It leaves no trace. Give what the application sends: missing names the inputs that the ranking lacks, unknown those with a value that the model does not know.", func(ctx context.Context, in customerOffers) (any, error) {
 		set := api.OfferSet{CustomerID: in.Customer, CustomerAttributes: in.Attributes, Context: in.Context, Explain: true}
 		for _, id := range in.Offers {
 			set.Offers = append(set.Offers, api.Offer{ID: id, Attributes: in.OfferAttributes[id]})

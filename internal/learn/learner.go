@@ -60,6 +60,9 @@ type ArmLister interface {
 type InputView interface {
 	// AppendInputs appends the names of the fields that the view scores by, each once.
 	AppendInputs(dst []string) []string
+	// AppendUnknown appends, in ascending order, the names of the inputs for which the row has a value
+	// that the view does not know: a text where it reads numbers, or a category that it has not learned.
+	AppendUnknown(dst []string, row decision.Row) []string
 }
 
 // SharingView is a view that scores many offers for one customer without computing

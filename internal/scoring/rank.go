@@ -227,7 +227,7 @@ const leastReason = 1e-9
 // findInputs starts the list of missing inputs with all that the model has, if the
 // answer is to be explained.
 func (a *Answer) findInputs() {
-	a.Missing = a.Missing[:0]
+	a.Missing, a.Unknown = a.Missing[:0], a.Unknown[:0]
 	view, ok := a.target.View.(learn.InputView)
 	if !a.Explained || !ok {
 		return
@@ -244,11 +244,17 @@ func (a *Answer) findInputs() {
 	a.Missing = slices.Compact(a.Missing)
 }
 
-// have takes the fields of a row from the list of missing inputs. Both are sorted by
-// name.
+// have takes the fields of a row from the list of missing inputs, and adds those with values
+// that the model does not know to the unknown ones. All three are sorted by name.
 func (a *Answer) have(row decision.Row) {
-	if len(a.Missing) == 0 {
+	view, ok := a.target.View.(learn.InputView)
+	if !a.Explained || !ok {
 		return
+	}
+	before := len(a.Unknown) // of other offers
+	if a.Unknown = view.AppendUnknown(a.Unknown, row); before > 0 {
+		slices.Sort(a.Unknown)
+		a.Unknown = slices.Compact(a.Unknown)
 	}
 	missing := a.Missing[:0]
 	for _, name := range a.Missing {

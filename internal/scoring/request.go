@@ -76,6 +76,8 @@ type Answer struct {
 	// Missing are the inputs of the model that the request does not have, of a request
 	// that is to be explained.
 	Missing []string
+	// Unknown are those that it has with a value that the model does not know.
+	Unknown []string
 
 	Ranked []OfferScore // of Rank, the best first
 	// Undistinguished: all offers of a ranking have the same score, as the model's

@@ -44,6 +44,23 @@ type table struct {
 
 func (v *view) AppendInputs(dst []string) []string { return append(dst, v.names...) }
 
+func (v *view) AppendUnknown(dst []string, row decision.Row) []string {
+	return encode.AppendUnknown(dst, row, len(v.names), func(k int) string { return v.names[k] },
+		func(k int, value *decision.Field) bool { return v.tables[k].knows(value) })
+}
+
+// knows reports whether a value has a cell, or is the empty set of a field of sets.
+func (t *table) knows(v *decision.Field) bool {
+	switch {
+	case t.bins:
+		_, ok := v.Numeric()
+		return ok
+	case v.Kind == decision.EmptySet:
+		return t.set
+	}
+	return (t.set || v.Kind != decision.Member) && lookup(t.index, v) >= 0
+}
+
 // number is an atomic float64.
 type number struct{ bits atomic.Uint64 }
 

@@ -4,6 +4,7 @@ import (
 	"math"
 	"sync"
 
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/learn/encode"
 )
@@ -107,6 +108,12 @@ func (f *forest) AppendInputs(dst []string) []string {
 		dst = append(dst, f.inputs.fields[i].name)
 	}
 	return dst
+}
+
+func (f *forest) AppendUnknown(dst []string, row decision.Row) []string {
+	fields := f.inputs.fields
+	return encode.AppendUnknown(dst, row, len(fields), func(k int) string { return fields[k].name },
+		func(k int, v *decision.Field) bool { return fields[k].knows(v) })
 }
 
 // fill computes the columns of a row's values.

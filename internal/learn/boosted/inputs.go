@@ -108,6 +108,20 @@ func (f *field) read(values decision.Row, x []float64) {
 	}
 }
 
+// knows reports whether read takes a value. Members count as known where the field is a set: it
+// has only those that the trees use.
+func (f *field) knows(v *decision.Field) (ok bool) {
+	switch {
+	case v.Kind == decision.Member || v.Kind == decision.EmptySet:
+		return f.members != nil
+	case f.coded:
+		_, ok = f.code(v)
+	case f.value >= 0:
+		_, ok = v.Numeric()
+	}
+	return ok
+}
+
 func (f *field) code(v *decision.Field) (code float64, ok bool) {
 	if v.Kind == decision.Text {
 		code, ok = f.codes[v.Text]

@@ -142,6 +142,19 @@ func (in *input) features(v *decision.Field, e *encoder, dst []feature) []featur
 	return dst
 }
 
+// knows reports whether a value is of what the input has learned. Categories beyond the bound
+// are learned together, unless the input has numbers too: then they are probably numbers as text.
+func (in *input) knows(v *decision.Field, e *encoder) bool {
+	switch v.Kind {
+	case decision.EmptySet:
+		return true
+	case decision.Number:
+		return in.number != 0
+	}
+	_, known := in.values[v.Category()]
+	return known || len(in.values) >= e.most && in.number == 0
+}
+
 // hashed returns the feature that a value beyond the bound shares.
 func (in *input) hashed(value string) int32 {
 	h := uint32(2166136261) // FNV-1a

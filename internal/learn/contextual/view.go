@@ -188,6 +188,13 @@ func (v *view) AppendInputs(dst []string) []string {
 	return dst
 }
 
+// AppendUnknown implements learn.InputView.
+func (v *view) AppendUnknown(dst []string, row decision.Row) []string {
+	e := &v.customer
+	return encode.AppendUnknown(dst, row, len(e.inputs), func(k int) string { return e.inputs[k].name },
+		func(k int, value *decision.Field) bool { return e.inputs[k].knows(value, e) })
+}
+
 // Rank implements learn.RankView.
 func (v *view) Rank(req *learn.RankRequest, out []learn.RankScore) []learn.RankScore {
 	s := scratches.Get().(*scratch)

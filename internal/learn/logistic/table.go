@@ -103,6 +103,28 @@ func (t *table) AppendInputs(dst []string) []string {
 	return dst
 }
 
+func (t *table) AppendUnknown(dst []string, row decision.Row) []string {
+	return encode.AppendUnknown(dst, row, len(t.fields), func(k int) string { return t.fields[k].name },
+		func(k int, v *decision.Field) bool { return t.fields[k].knows(v) })
+}
+
+// knows reports whether a value has a weight, or is the empty set of a field of categories.
+func (f *field) knows(v *decision.Field) (ok bool) {
+	if _, ok = v.Numeric(); ok && f.numeric {
+		return true
+	}
+	switch v.Kind {
+	case decision.EmptySet:
+		return f.categories != nil
+	case decision.Text, decision.Member:
+		_, ok = f.categories[v.Text]
+	default:
+		var text [32]byte // the longest float64 takes 24
+		_, ok = f.categories[string(encode.AppendCategory(text[:0], v))]
+	}
+	return ok
+}
+
 // offer returns the level of the row's offer where other fields are crossed with
 // it, else 0.
 func (t *table) offer(row decision.Row) encode.Level {

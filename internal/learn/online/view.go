@@ -32,6 +32,15 @@ func (v *view) AppendInputs(dst []string) []string {
 	return dst
 }
 
+func (v *view) AppendUnknown(dst []string, row decision.Row) []string {
+	return encode.AppendUnknown(dst, row, len(v.fields), func(k int) string { return v.fields[k].name },
+		func(k int, value *decision.Field) bool {
+			f := &v.fields[k]
+			ft, _ := f.find(value)
+			return ft != nil || !f.learns || value.Kind == decision.EmptySet && f.categories != nil
+		})
+}
+
 // Publish implements learn.Learner. It publishes the features that moved, which
 // every view sees; a new view is made only for new features.
 func (l *learner) Publish() learn.View {

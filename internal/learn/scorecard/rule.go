@@ -100,6 +100,18 @@ func (r *rule) matches(values []decision.Field) bool {
 	return v >= r.low && v < r.high
 }
 
+// reads reports whether a value has a type that the rule can compare.
+func (r *rule) reads(v *decision.Field) bool {
+	switch r.op {
+	case opEq, opIn, opNeq, opNotIn:
+		return slices.ContainsFunc(r.values, func(o operand) bool { return o.compare(v) != missing })
+	case opContains, opStartsWith:
+		return true
+	}
+	_, ok := v.Numeric()
+	return ok
+}
+
 // equality compares a field with every operand: equal when one of its values
 // equals one of them, different when it does not although some comparison was
 // possible. A set is compared member by member; an empty one differs from

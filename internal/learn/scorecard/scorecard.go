@@ -88,6 +88,19 @@ func (s *Scorecard) AppendInputs(dst []string) []string {
 	return dst
 }
 
+// AppendUnknown names the fields with a value of a type that none of their rules can read.
+func (s *Scorecard) AppendUnknown(dst []string, row decision.Row) []string {
+	return encode.AppendUnknown(dst, row, len(s.fields), func(k int) string { return s.fields[k].name },
+		func(k int, v *decision.Field) bool {
+			for r := range s.fields[k].rules {
+				if s.fields[k].rules[r].reads(v) {
+					return true
+				}
+			}
+			return false
+		})
+}
+
 // Score adds up the points of the row. With req.Explain there is one explanation
 // for every rule and then every bin, in the order of the configuration, with the
 // points that it contributed: 0 when it did not apply.

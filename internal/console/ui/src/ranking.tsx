@@ -112,6 +112,7 @@ const Limits = ({ ranking, valued }: { ranking: any; valued: boolean }) => (
   <div class="why">
     {ranking.degraded && <p class="problem">The endpoint gave no score for some offers. They have the fallback.</p>}
     {ranking.missing?.length > 0 && <p>Scored without {list(ranking.missing.map(field))}, which the model also uses.</p>}
+    {ranking.unknown?.length > 0 && <p>The model does not know a value of {list(ranking.unknown.map(field))}: it is new or rare, or a number was sent as text.</p>}
     <p class="quiet">These are at most {mostOffers} offers of recent outcomes, with the attributes that they had there; your application may send others.{ranking.scores[0].propensity != null && " A bandit also tries offers that are not first."}</p>
     <p>{valued ? "Ranked by score × value." : "Ranked without values, as they are not stored with outcomes. If your application sends them, another offer may be first: enter the value of every offer."}</p>
   </div>

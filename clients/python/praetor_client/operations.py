@@ -24,6 +24,7 @@ JSON = dict[str, Any]
 MODELS = "/api/v1/algorithm-models"
 ROWS_OF_A_BATCH = 10_000
 OUTCOMES_OF_A_REQUEST = 1_000
+ROWS_EXPLAINED = 30  # by compare, to find the inputs that a model cannot use
 # The members that the API takes as text, and those that it takes as attributes.
 IDS = frozenset(("id", "customerId", "offerId", "categoryId", "channelId", "anonymous_id"))
 ROWS = frozenset(("attributes", "customerAttributes", "context"))
@@ -247,14 +248,7 @@ def score_frame(
     import pandas as pd
 
     results: list[JSON] = []
-    customers = ids(frame[customer]) if customer else [None] * len(frame)
-    if customer:
-        frame = frame.drop(columns=customer)
-    attributes, offers = without_offers(frame, offer)
-    if offer != OFFER:
-        attributes = frame
-    requests = (_given(attributes=row, customerId=who, offerId=shown) for row, who, shown in zip(rows(attributes), customers, offers))
-    for chunk in chunks(requests, ROWS_OF_A_BATCH):
+    for chunk in chunks(_requests(frame, customer, offer), ROWS_OF_A_BATCH):
         answer = yield from session.call("POST", _model(model, "/score-batch"), {"rows": chunk}, scores=True)
         for result in answer["results"]:
             if "error" in result:
@@ -264,6 +258,17 @@ def score_frame(
     columns = ["score", "confidence", "rawScore", "rawMargin", "expected", "degraded"]
     scores = pd.DataFrame(results, index=frame.index, columns=["index", *columns]).drop(columns="index")
     return scores[[c for c in columns if c == "score" or scores[c].notna().any()]].astype({"score": float})
+
+
+def _requests(frame: pd.DataFrame, customer: str | None, offer: str | None) -> Iterator[JSON]:
+    """The rows of a batch."""
+    customers = ids(frame[customer]) if customer else [None] * len(frame)
+    if customer:
+        frame = frame.drop(columns=customer)
+    attributes, offers = without_offers(frame, offer)
+    if offer != OFFER:
+        attributes = frame
+    return (_given(attributes=row, customerId=who, offerId=shown) for row, who, shown in zip(rows(attributes), customers, offers))
 
 
 # Outcomes of a table
@@ -394,6 +399,7 @@ def compare(
     """AUC, log-loss and Brier score of models on the rows of a DataFrame; customer and offer are as in score_frame.
 
     Bandits are judged by the success rates that they expect; their scores are random draws.
+    It warns of a model that needs offers or columns that the frame lacks, or does not know most values of a column.
     """
     import pandas as pd
 
@@ -413,8 +419,47 @@ def compare(
                 rates = pd.Series([arms.get(o or "", score) for o, score in zip(offers, rates)], index=rates.index)
             elif kind == "neural_cf" and not customer:
                 warnings.warn(f"{name} knows customers only by their ids, and is judged without them; name their column with customer=", stacklevel=2)
+        for problem in (yield from _unusable_inputs(session, name, inputs, customer, offer)):
+            warnings.warn(f"{name} {problem}", stacklevel=2)
         table[name] = evaluate(success, rates)
     return pd.DataFrame.from_dict(table, orient="index")
+
+
+def _unusable_inputs(session: Session, model: str, frame: pd.DataFrame, customer: str | None, offer: str | None) -> Steps[list[str]]:
+    """Why a model is judged without some of its inputs, by the explanations of a few rows."""
+    if not len(frame):
+        return []
+    count = min(len(frame), ROWS_EXPLAINED)
+    sample = frame.iloc[[n * len(frame) // count for n in range(count)]]
+    results: list[JSON] = []
+    for chunk in chunks(_requests(sample, customer, offer), ROWS_OF_A_BATCH):
+        answer = yield from session.call("POST", _model(model, "/score-batch"), {"rows": chunk}, query={"explain": True}, scores=True)
+        results += answer["results"]
+    missing = Counter(name for result in results for name in result.get("missing", ()))
+    unknown = Counter(name for result in results for name in result.get("unknown", ()))
+
+    problems = []
+    if offer == OFFER and OFFER not in frame and (yield from _scores_offers(session, model, results[0])):
+        problems.append("scores offers, and is judged without them; name their column with offer=")
+    # The engine adds the offer and the history. A column may be empty in these rows, or have nested objects.
+    given = ("offer.", "interaction.", *(f"{column}." for column in frame.columns if column != customer))
+    if absent := sorted(name for name, n in missing.items() if n == count and not f"{name}.".startswith(given)):
+        problems.append(f"is judged without its inputs {', '.join(absent)}; give the columns the names that they had in training")
+    if other := sorted(name for name, n in unknown.items() if 2 * n > count - missing[name]):
+        problems.append(f"does not know most values of {', '.join(other)}; give the columns the types and the spelling that they had in training")
+    return problems
+
+
+def _scores_offers(session: Session, model: str, explained: JSON) -> Steps[bool]:
+    """Whether the offer is an input of a model, given its explained score of a row without one."""
+    if "explanations" in explained:  # only bandits have the last two
+        return "offer.id" in explained.get("missing", ()) or "expected" in explained or "propensity" in explained
+    try:
+        return bool((yield from session.call("GET", _model(model)))["modelType"] == "neural_cf")
+    except ApiError as error:
+        if error.status == 403:  # a service key
+            return False
+        raise
 
 
 def _rates_of_arms(session: Session, model: str, offers: set[str]) -> Steps[dict[str, float]]:

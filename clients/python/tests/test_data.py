@@ -4,6 +4,7 @@ import os
 import subprocess
 import sys
 import uuid
+import warnings
 from pathlib import Path
 
 import lightgbm
@@ -151,6 +152,33 @@ def test_customers_have_a_column(client: Client) -> None:
     # As in record, the column is no attribute then.
     client.create_model("who", "logistic_regression", modelState={"bias": 0, "weights": {"who": 1}})
     assert set(client.score_frame("who", frame, customer="who")["score"]) == {0.5}
+
+
+def test_compare_warns_of_inputs_that_a_model_cannot_use(client: Client) -> None:
+    n = np.arange(600)
+    frame = pd.DataFrame({"product": np.where(n % 2, "cover", "loan"), "income": n * 7 % 100, "region": (n % 3).astype(str)})
+    frame["y"] = frame["income"] > 50
+    frame["seldom"] = np.where(n % 20 == 1, n, np.nan)
+    kinds = ["logistic_regression", "contextual_bandit", "thompson_bandit", "neural_cf"]
+    for kind in kinds:
+        client.create_model(f"inputs-{kind}", kind, family="inputs", learningConfig={"filter": {"offerIds": ["cover", "loan"]}})
+    client.record(frame, "y", offer="product", model="inputs-neural_cf")
+
+    def warned(kind: str, table: pd.DataFrame, **columns: str | None) -> str:
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            client.compare([f"inputs-{kind}"], table, "y", **columns)
+        return "\n".join(str(w.message) for w in caught)
+
+    for kind in kinds:
+        client.train(f"inputs-{kind}")
+        assert "offer=" in warned(kind, frame)
+        assert warned(kind, frame, offer=None) == ""
+    for kind in kinds[:2]:
+        assert warned(kind, frame, offer="product") == ""
+        assert "without its inputs income;" in warned(kind, frame.rename(columns={"income": "Income"}), offer="product")
+        assert "most values of income;" in warned(kind, frame.astype({"income": str}), offer="product")
+        assert "most values of region;" in warned(kind, frame.assign(region=frame["region"] + ".0"), offer="product")
 
 
 def test_comparison_has_the_metrics_of_sklearn(client: Client, calls: pd.DataFrame) -> None:

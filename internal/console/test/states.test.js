@@ -148,11 +148,13 @@ async function experiment(api, rates, answers, values = [], startedAt, promoted 
 }
 
 state("a harmful challenger next to an equal one needs somebody", async ({ page, api, says }) => {
-  const { id } = await experiment(api, { Old: 25, Bad: 5, Same: 25 }, 700);
+  const { id, ids } = await experiment(api, { Old: 25, Bad: 5, Same: 25 }, 700);
   await api("POST", "v1/respond", { customerId: "one", offerId: "rare", outcome: "dismiss" });
   await says("today", /Bad is worse than the champion/, /same customers answer again/);
   assert.equal(await page.locator(".beyond").count(), 1, "a range beyond the scale has an arrow");
   await says(`tests/${id}`, /Same is not decided/, /yes, worse/);
+  await says(`models/${ids[1]}`, /Bad is worse than the champion in its test\n/, /From the test “Cards”/);
+  await says(`models/${ids[2]}`, /Same is fine/);
 });
 
 state("a test has no winner where rate and value disagree", async ({ api, says }) => {
@@ -177,7 +179,7 @@ state("a challenger that only earns more needs somebody, and a promotion shows i
   await says("today", /To decide\s+Cards\s+Dear earns more; its rate is not decided/);
   await says(`models/${ids[1]}`);
   await click("Make champion");
-  await says("", /Dear earns more/, /earns 12\.00 against the champion's 3\.00/);
+  await says("", /Last 14 days[^]*Dear earns more/, /Last 14 days[^]*earns 12\.00 against the champion's 3\.00/);
 });
 
 state("an offer that fell in the last days does not stand out", async ({ page, api, says }) => {
@@ -209,9 +211,9 @@ state("paused models need somebody, and few answers show nothing", async ({ api,
 
 state("the champion of a test stands in for a family's that was never promoted", async ({ page, api, says, click }) => {
   const { ids: [old, cheap] } = await experiment(api, { Old: 30, Cheap: 60, Same: 30 }, 400, [10, 1, 10], undefined, false);
-  await says(`models/${cheap}`);
+  await says(`models/${cheap}`, /Cheap in its test earns less/);
   await click("Make champion");
-  await says("", /The test “Cards” ends/, /Old\t400\t/, /Cheap earns less, but is accepted more/);
+  await says("", /The test “Cards” ends/, /Old\t400\t[^]*Cheap earns less, but is accepted more/);
   await click("Cancel");
   await click("Pause");
   await says("", /It takes part in “Cards”, so this spoils the test/);
@@ -226,8 +228,9 @@ state("the champion of a test stands in for a family's that was never promoted",
 });
 
 state("the winner of an ended test is offered to a family without a champion", async ({ api, says, click }) => {
-  const { id } = await experiment(api, { Old: 60, Bad: 10, Worse: 5 }, 200, [], undefined, false);
+  const { id, ids } = await experiment(api, { Old: 60, Bad: 10, Worse: 5 }, 200, [], undefined, false);
   await api("PUT", `v1/experiments/${id}`, { status: "completed" });
+  await says(`models/${ids[1]}`, /Bad lost its last test/);
   await says(`tests/${id}`, /cards has no champion: requests to the family get an error/);
   await click("Make Old the champion");
   await says("", /From the test “Cards”: The champion is better/);

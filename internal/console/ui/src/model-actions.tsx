@@ -4,13 +4,11 @@ import { useState } from "preact/hooks";
 import { ApiError, call, refresh, useGet } from "./api";
 import { auc, field, num, pct } from "./format";
 import { Act, Dialog, Problem } from "./parts";
-import { actsAsChampion, challenges, conclusion, openTest, useNames } from "./verdict";
+import { actsAsChampion, challenges, conclusion, latest, openTest, takesPart, useNames } from "./verdict";
 
 const trained = (type: string): boolean => type !== "external_endpoint";
 
-const takesPart = (e: any, modelId: string): boolean => e.championModelId === modelId || challenges(e, modelId);
-
-export function Actions({ model }: { model: any }) {
+export function Actions({ model, loses }: { model: any; loses: boolean }) {
   const [asked, setAsked] = useState("");
   const [undo, setUndo] = useState<{ id: string; name: string }>();
   const [error, setError] = useState<Error>();
@@ -26,7 +24,7 @@ export function Actions({ model }: { model: any }) {
   const spoils = test && <p>It takes part in “{test.name}”, so this spoils the test.</p>;
   return (
     <div class="actions">
-      {model.registryStatus !== "champion" && <Act needs="admin" kind="main" onClick={() => setAsked("promote")}>Make champion</Act>}
+      {model.registryStatus !== "champion" && <Act needs="admin" kind={loses ? "" : "main"} onClick={() => setAsked("promote")}>Make champion</Act>}
       {undo && model.registryStatus === "champion" && <Act needs="admin" onClick={() => setAsked("undo")}>Undo</Act>}
       {trained(model.modelType) && <Train path={path} model={model} />}
       {paused ? <Act needs="editor" onClick={resume}>Resume</Act> : model.status !== "archived" && <Act needs="editor" onClick={() => setAsked("pause")}>Pause</Act>}
@@ -101,7 +99,7 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
   const family = useGet<any>(`v1/families/${encodeURIComponent(model.family)}`);
   const champion = family.data?.champion, tests = useGet<any[]>("+v1/experiments").data ?? [];
   // A family without a champion has had that of its last test.
-  const last = tests.filter((e) => e.startedAt && (champion ? e.championModelId === champion.modelId && challenges(e, model.id) : takesPart(e, model.id))).sort((a, b) => b.startedAt.localeCompare(a.startedAt))[0];
+  const last = latest(tests.filter((e) => (champion ? e.championModelId === champion.modelId && challenges(e, model.id) : takesPart(e, model.id))));
   const open = openTest(model.family, tests), replaced = champion?.modelId ?? (open ?? last)?.championModelId;
   const before = replaced !== model.id && family.data?.members.find((m: any) => m.modelId === replaced);
   const [breaches, setBreaches] = useState<any[]>();
@@ -133,11 +131,11 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
 }
 
 /** The verdict of a test. The share of yes alone misses values and late answers. */
-function Tested({ test }: { test: any }) {
+export function Tested({ test }: { test: any }) {
   const results = useGet<any>(`v1/experiments/${test.id}/results`).data, names = useNames(test.family);
   if (!results) return null;
   const verdict = conclusion(test, results, names);
-  return <p>From the test “{test.name}”: <strong>{verdict.answer}.</strong> {verdict.text}</p>;
+  return <p class="why">From the test “<a href={`#/tests/${test.id}`}>{test.name}</a>”: <strong>{verdict.answer}.</strong> {verdict.text}</p>;
 }
 
 function Compare({ models }: { models: { id: string; name: string }[] }) {

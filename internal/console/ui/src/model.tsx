@@ -5,23 +5,25 @@ import { due, snoozed, Snooze, told } from "./alerts";
 import { call, refresh, useGet } from "./api";
 import { Calibration, Interval, Lines, niceMax, off, Scale } from "./chart";
 import { auc, day, modelType, num, pct, plural, signed } from "./format";
-import { Actions } from "./model-actions";
+import { Actions, Tested } from "./model-actions";
 import { Inputs } from "./inputs";
 import { Act, ActionsHead, Answer, Dialog, Marked, Panel, Problem, Scroll, Waiting, When, type Mark } from "./parts";
 import { role, worst } from "./models";
 import { ByDay } from "./today";
+import { against, isOpen, latest, takesPart } from "./verdict";
 
 export function Model({ id }: { id: string }) {
   const path = `v1/algorithm-models/${encodeURIComponent(id)}`;
   const model = useGet<any>(path), monitoring = useGet<any>(path + "/monitoring?days=28");
-  const m = model.data;
+  const m = model.data, { test, loss } = useTest(m);
   if (!m) return model.error ? <Problem error={model.error} again={model.again} /> : <Waiting />;
   const bandit = monitoring.data?.bandit;
   const alerts = monitoring.data?.alerts ?? [];
   return (
     <div>
       <p class="back"><a href="#/models">Models</a></p>
-      <Answer sub={<span>{role(m.registryStatus)} in “{m.family}”, {summary(m, monitoring.data)}</span>} actions={<Actions model={m} />}>{state(m, monitoring.data)}</Answer>
+      <Answer sub={<span>{role(m.registryStatus)} in “{m.family}”, {summary(m, monitoring.data)}</span>} actions={<Actions model={m} loses={!!loss} />}>{state(m, monitoring.data, loss)}</Answer>
+      {test && (loss || isOpen(test)) && <Tested test={test} />}
       {m.fault && <p class="problem">It could not apply entry {num(m.fault.index)} of the log: {m.fault.reason}. Restore a version or reset its learning to bring it back.</p>}
       {alerts.length > 0 && <ul class="needs">{alike(alerts).map(([a, ...more]) => (
         <li><Marked as={a.severity as Mark} /><div><strong class="text">{told([a, ...more])}</strong><p>Since {day(a.since)}. Good when {a.goodWhen}. {!due(a) && snoozed(a)}</p></div><span class="does"><Snooze alerts={[a, ...more]} /></span></li>
@@ -55,6 +57,13 @@ export function Model({ id }: { id: string }) {
   );
 }
 
+/** A model's last test, and what that shows against it: undefined while it is not known. A champion has been chosen all the same. */
+function useTest(m: any): { test: any; loss?: string } {
+  const tests = useGet<any[]>("+v1/experiments").data, test = m && tests && latest(tests.filter((e) => takesPart(e, m.id)));
+  const results = useGet<any>(test ? `v1/experiments/${test.id}/results` : null).data;
+  return { test, loss: m?.registryStatus === "champion" || (tests && !test) ? "" : results && against(test, results, m.id) };
+}
+
 /** Alerts of one rule, such as those of inputs that have moved, are one. */
 function alike(alerts: any[]): any[][] {
   const groups = new Map<string, any[]>();
@@ -65,16 +74,17 @@ function alike(alerts: any[]): any[][] {
   return [...groups.values()];
 }
 
-function state(m: any, monitoring: any): string {
+function state(m: any, monitoring: any, loss?: string): string {
   if (m.fault) return `${m.name} is out of service`;
   if (m.status === "paused") return `${m.name} is paused`;
   if (m.status === "archived") return `${m.name} is archived`;
+  if (loss) return `${m.name} ${loss}`;
   if (!monitoring) return m.name;
   const alert = worst(monitoring.alerts.filter(due));
   if (alert && alert.severity !== "info") return `${m.name} needs attention`;
   if (monitoring.alerts.some((a: any) => a.severity !== "info")) return `${m.name} has a snoozed alert`;
   if (!monitoring.total.responses) return `${m.name} has no answers to be judged by`;
-  return `${m.name} is fine`;
+  return loss === undefined ? m.name : `${m.name} is fine`;
 }
 
 function summary(m: any, monitoring: any): string {

@@ -7,7 +7,7 @@ import { amount, day, num, pct, points } from "./format";
 import { Promote, Undo } from "./model-actions";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { conclusion, disagreement, ends, openTest, useNames, variantName } from "./verdict";
+import { conclusion, disagreement, ends, isOpen, openTest, useNames, variantName } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
 export const Test = ({ id }: { id: string }) => (/^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id) ? <Optimization id={id} /> : <Experiment id={id} />);
@@ -105,7 +105,7 @@ function Decide({ experiment: e, verdict, unanswered }: { experiment: any; verdi
     try { await call("PUT", path, { status }); refresh(); } catch (x) { setError(x as Error); }
   };
   const noChampion = family.data && !family.data.champion;
-  const open = e.status === "active" || e.status === "paused";
+  const open = isOpen(e);
   return (
     <div class="actions">
       {winner && (open || unanswered || unused(e, verdict, family.data)) && <Act needs="admin" kind="main" onClick={() => setAsked("promote")}>Make {winner.name} the champion</Act>}

@@ -16,6 +16,13 @@ export const actsAsChampion = (m: any, tests?: any[]): boolean =>
 
 export const challenges = (e: any, modelId: string): boolean => !!e.challengers?.some((c: any) => c.modelId === modelId);
 
+export const takesPart = (e: any, modelId: string): boolean => e.championModelId === modelId || challenges(e, modelId);
+
+export const isOpen = (e: any): boolean => e.status === "active" || e.status === "paused";
+
+/** Of the tests that have started, the last one. */
+export const latest = (tests: any[]): any => tests.filter((e) => e.startedAt).sort((a, b) => b.startedAt.localeCompare(a.startedAt))[0];
+
 export interface Conclusion { answer: string; text: string; winner?: any; decided: boolean; broken?: boolean; harmful?: boolean }
 
 export const variantName = (v: string): string => (v === "__champion__" ? "Champion" : v === "__holdout__" ? "Holdout" : v);
@@ -38,6 +45,14 @@ export function disagreement(v: any): string {
   if (!v.value || rate === value || v.late?.warning) return "";
   const accepted = `is accepted ${rate > 0 ? "more" : "less"}`, earns = `earns ${value > 0 ? "more" : "less"}`;
   return !value ? `${accepted}; what it earns is not decided` : rate ? `${earns}, but ${accepted}` : `${earns}; its rate is not decided`;
+}
+
+/** What a test shows against one of its challengers, as the end of a sentence; empty if nothing. */
+export function against(e: any, r: any, modelId: string): string {
+  const v = r.variants.find((x: any) => x.modelId === modelId && !x.variant.startsWith("__"));
+  if (!v || r.srm.warning || r.mixedSplits) return "";
+  if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
+  return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
 }
 
 export function conclusion(e: any, r: any, names: Map<string, string>): Conclusion {

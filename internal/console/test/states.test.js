@@ -61,7 +61,7 @@ state("an optimization is untrained, trained, decided and ended", async ({ api, 
   const path = `tests/${(await optimization(api, "bool")).id}`;
   await says("today", /You have 1 optimization/, /Not trained yet/);
   await says("tests", /Not trained yet/, /none is decided/);
-  assert.doesNotMatch(await says(path, /at random until it is trained/, /held out\t.*\t60\.0\s%/), /Best with/);
+  assert.doesNotMatch(await says(path, /at random until it is trained/, /held out\t.*\t60\.0\s%/), /Chance to be best/);
   await click("Train");
   await click("Train now");
   await says("", /Better than the baseline/, /It chooses by device/, /\t40\.0\s%/);
@@ -97,6 +97,23 @@ state("ending trains first, or says that the winner is an old one", async ({ pag
   await click("Train and end the test");
   await says("", /now get headline b/);
   assert.equal((await api("POST", `${path}/serve`, { anonymous_id: "new" })).variant_number, 2);
+});
+
+state("equal variants have no best one and no important factor", async ({ api, says }) => {
+  const o = await api("POST", "v2/optimizations", { name: "Page", model_type: "mab", holdout_percentage: 0, training_data_config: {
+    design_factors: ["headline", "button"].map((name) => ({ name, dtype: "str", levels: ["a", "b"] })), reward: { name: "order", type: "bool" }, attribution: { type: "last_touch", conversion_window_hours: 24 },
+  } });
+  const visits = async (name, orders) => { // 100 of each variant
+    const events = await times(400, (i) => ({ anonymous_id: name + i, optimization_id: o.id, variant: { headline: "ab"[i % 2], button: "aabb"[i % 4] } }));
+    await api("POST", "v2/ingest/exposures", { events });
+    await api("POST", "v2/ingest/rewards", { events: events.filter((_, i) => i >> 2 < orders[i % 4]).map(({ anonymous_id }) => ({ anonymous_id, name: "order" })) });
+    await api("POST", `v2/models/${o.model_id}/train`, {});
+  };
+  await visits("first", [20, 24, 19, 22]);
+  assert.doesNotMatch(await says(`tests/${o.id}`, /no difference between them is shown/), /What makes the difference|is best/);
+  await visits("second", [20, 80, 20, 20]);
+  await says("system");
+  await says(`tests/${o.id}`, /headline b, button a is best/, /What makes the difference/);
 });
 
 state("a test ends in a family without a champion", async ({ api, says, click }) => {

@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { differ, fellFrom, interval, liftRange, together } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, differ, fellFrom, interval, liftRange, together } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -48,6 +48,20 @@ test("30 % against 0.7 % is found in a week", (t) => {
 
 test("a loss of everything is worse", () => {
   for (const lift of [-120, -100, -99.9]) assert.ok(liftRange(lift, 10)[1] < 0);
+});
+
+test("equal variants are seldom apart in 14 daily looks", (t) => {
+  const random = generator(4), normal = () => Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
+  const percent = (variants) => Array.from({ length: 500 }, () => {
+    const sums = Array(variants).fill(0);
+    return Array.from({ length: 14 }, (_, i) => i + 1).some((day) => apart(sums.map((_, v) => {
+      const mean = (sums[v] += normal()) / day, half = 1.96 / Math.sqrt(day);
+      return { mean, lower: mean - half, upper: mean + half };
+    })));
+  }).filter(Boolean).length / 5;
+  const got = [2, 6, 50].map(percent);
+  t.diagnostic(JSON.stringify(got));
+  assert.ok(Math.max(...got) <= 5);
 });
 
 test("customers who return widen the range of an offer", () => {

@@ -115,7 +115,7 @@ function Arms({ bandit, contextual }: { bandit: any; contextual: boolean }) {
       <h2>What it believes <small>{v && bandit.arms.length ? `${v.offerId} ${because[v.because]}` : "of each offer"}</small></h2>
       {!bandit.arms.length ? <p class="quiet">It has decided nothing this week.</p> : <Scroll label="Offers">
         <table>
-          <thead><tr><th scope="col">Offer</th><th scope="col" class="n">Shown</th><th scope="col" class="n">Accepted</th><th scope="col" class="chart"><span class="sr">Range</span><Scale max={max} /></th><th scope="col" class="n">Best with</th></tr></thead>
+          <thead><tr><th scope="col">Offer</th><th scope="col" class="n">Shown</th><th scope="col" class="n">Accepted</th><th scope="col" class="chart"><span class="sr">Range</span><Scale max={max} /></th><th scope="col" class="n">Chance to be best</th></tr></thead>
           <tbody>{bandit.arms.map((a: any) => (
             <tr>
               <th scope="row">{a.offerId}</th><td class="n">{pct(a.share)}</td><td class="n strong">{pct(a.rate)}</td>

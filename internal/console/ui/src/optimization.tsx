@@ -5,6 +5,7 @@ import { call, useGet } from "./api";
 import { Interval, Lines, niceMax, Scale } from "./chart";
 import { ago, amount, day, field, list, num, pct, plural } from "./format";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
+import { apart } from "./stats";
 import { finding, trainsItself } from "./verdict";
 
 export function Optimization({ id }: { id: string }) {
@@ -13,23 +14,28 @@ export function Optimization({ id }: { id: string }) {
   const o = optimization.data, r = results.data, model = useGet<any>(o ? `v2/models/${o.model_id}` : null).data;
   if (!o) return optimization.error ? <Problem error={optimization.error} again={optimization.again} /> : <Waiting />;
   const verdict = r && finding(o, r), numeric = o.training_data_config.reward.type === "numeric";
-  const best = r?.variants.find((v: any) => v.prob_best > 0.99);
+  // Of equal variants one leads too, and the shares of the factors always add up to all.
+  const differ = !!o.summary && !!r && (verdict.decided || apart(r.variants.filter((v: any) => v.expected_reward_mean != null).map(expected)));
+  const best = differ ? r.variants.find((v: any) => v.prob_best > 0.99) : undefined;
   const context = o.model_type === "cmab" ? list((o.training_data_config.context_factors ?? []).map((f: any) => field(f.name))) : "";
   return (
     <div>
       <p class="back"><a href="#/tests">Tests</a></p>
       <Answer sub={<span><strong>{o.name}</strong><br />An optimization, {o.status}. {r && <span class="ink">{served(o, r.variants)}</span>} {verdict?.text}</span>} actions={<Actions of={o} path={path} visited={!!r?.variants.some((v: any) => v.exposures)} />}>{verdict?.answer ?? o.name}</Answer>
       {o.model_status === "failed" && model?.error && <p class="problem">Its last training failed: {model.error}</p>}
-      <Panel title="Variants" note={o.summary && r && (best ? `${describe(best.variant)} is best` : context ? "none is surely best for all visitors" : "none is surely best")} of={results}>{(d) => <div>
-        <Combinations of={o} variants={d.variants} numeric={numeric} />
+      <Panel title="Variants" note={o.summary && r && (!differ ? "no difference between them is shown" : best ? `${describe(best.variant)} is best` : context ? "none is surely best for all visitors" : "none is surely best")} of={results}>{(d) => <div>
+        <Combinations of={o} variants={d.variants} numeric={numeric} best={best} />
+        {o.summary && !differ && <p class="quiet">One variant leads and gets more visitors even if all are equal. That is no reason to prefer it.</p>}
         {o.summary && context && <p class="quiet">It chooses by {context}, so each group of visitors may have its own winner. The table is of all groups together. {numeric ? "“Reward per visit”" : "“Rate”"} is of the visitors who got the variant; the range is what it expects if all got it.</p>}
         {o.summary && model?.trained_at && <p class="quiet">What it expects is from its last training, {ago(model.trained_at)}.{o.status === "live" && !trainsItself(o) && " It does not train by itself."}</p>}
       </div>}</Panel>
       {r && <Sides days={r.days ?? []} numeric={numeric} />}
-      {Object.keys(r?.factor_importance ?? {}).length > 1 && <section><h2>What makes the difference</h2><p>{list(Object.entries<number>(r.factor_importance).sort((a, b) => b[1] - a[1]).map(([name, part]) => `${field(name)} ${pct(part)}`))}</p></section>}
+      {differ && Object.keys(r.factor_importance ?? {}).length > 1 && <section><h2>What makes the difference</h2><p>{list(Object.entries<number>(r.factor_importance).sort((a, b) => b[1] - a[1]).map(([name, part]) => `${field(name)} ${pct(part)}`))}</p></section>}
     </div>
   );
 }
+
+const expected = (v: any) => ({ mean: v.expected_reward_mean, lower: v.expected_reward_lo, upper: v.expected_reward_hi });
 
 function Actions({ of: o, path, visited }: { of: any; path: string; visited: boolean }) {
   const [asked, setAsked] = useState("");
@@ -55,7 +61,7 @@ function End({ of: o, path, visited, close }: { of: any; path: string; visited: 
   return (
     <Dialog title={`End ${o.name}?`} confirm={trains ? "Train and end the test" : "End the test"} close={close} run={end}>
       <p>{!serves ? "Its model is archived, so it serves nothing."
-        : trains ? "It learns from all visitors so far. From then on every visitor gets the variant that is best for visitors like them."
+        : trains ? "It learns from all visitors so far. From then on every visitor gets the variant that leads for visitors like them, also if it leads by chance."
         : o.summary ? `Every visitor gets the winner of its last training, which knew ${plural(o.summary.exposures, "visit")}. Later visits may show another winner.`
         : "It is not trained, so it knows no winner. If it has had visitors, train it first. If not, everybody gets the baseline."}</p>
       {serves && <label class="inline"><input type="checkbox" checked={trains} onChange={(e) => setWanted(e.currentTarget.checked)} /> Train first</label>}
@@ -93,7 +99,7 @@ function Sides({ days, numeric }: { days: any[]; numeric: boolean }) {
 const describe = (variant: Record<string, unknown>): string =>
   Object.entries(variant).map(([name, level]) => (level === true ? field(name) : level === false ? `no ${field(name)}` : `${field(name)} ${level}`)).join(", ");
 
-function Combinations({ of: o, variants: all, numeric }: { of: any; variants: any[]; numeric: boolean }) {
+function Combinations({ of: o, variants: all, numeric, best }: { of: any; variants: any[]; numeric: boolean; best?: any }) {
   const variants = [...all].sort((a, b) => b.exposures - a.exposures).slice(0, 100), show = numeric ? amount : pct;
   const max = niceMax(Math.max(...variants.map((v) => v.expected_reward_hi ?? 0), 0.01));
   const trained = !!o.summary, serves = o.status !== "archived" && o.model_status !== "archived";
@@ -105,12 +111,12 @@ function Combinations({ of: o, variants: all, numeric }: { of: any; variants: an
         <thead><tr>
           <th scope="col">Variant</th><th scope="col" class="n">Shown</th><th scope="col" class="n">{numeric ? "Reward per visit" : "Rate"}</th>
           {trained && (numeric ? <th scope="col" class="n">Expected range</th> : <th scope="col" class="chart"><span class="sr">Expected range</span><Scale max={max} /></th>)}
-          {trained && <th scope="col" class="n">Best with</th>}{serves && <th scope="col" class="n">Share now</th>}
+          {trained && <th scope="col" class="n">Chance to be best</th>}{serves && <th scope="col" class="n">Share now</th>}
         </tr></thead>
         <tbody>{variants.map((v) => (
           <tr><th scope="row">{describe(v.variant)} {v.number === 1 && <small>baseline{serves && o.status === "live" && o.holdout_percentage > 0 && `, with the ${o.holdout_percentage}\u202f% held out`}</small>}</th><td class="n">{num(v.exposures)}</td><td class="n strong">{show(v.rate)}</td>
             {trained && <td class={numeric ? "n" : "chart"}>
-              {!numeric && v.expected_reward_mean != null && <Interval value={v.expected_reward_mean} lower={v.expected_reward_lo} upper={v.expected_reward_hi} max={max} tone={v.prob_best > 0.99 ? "more" : ""} />}
+              {!numeric && v.expected_reward_mean != null && <Interval value={v.expected_reward_mean} lower={v.expected_reward_lo} upper={v.expected_reward_hi} max={max} tone={v === best ? "more" : ""} />}
               {v.expected_reward_lo != null && <span class={numeric ? "" : "sr"}>{show(v.expected_reward_lo)} to {show(v.expected_reward_hi)}</span>}
             </td>}
             {trained && <td class="n">{pct(v.prob_best)}</td>}{serves && <td class="n">{pct(v.weight + (v.number === 1 ? held : 0))}</td>}</tr>

@@ -30,6 +30,13 @@ export function liftRange(lift: number, se: number, amounts: boolean): [number, 
   return se < 1.5 * ratio ? [ratio / factor - 100, ratio * factor - 100] : [lift - z * se, lift + z * se];
 }
 
+/** Whether some estimates differ by more than chance explains: of their intervals of 95 %, widened so
+ *  that all hold together, two do not overlap. */
+export function apart(all: { mean: number; lower: number; upper: number }[]): boolean {
+  const wider = together(all.length) / z95;
+  return Math.max(...all.map((e) => e.mean - wider * (e.mean - e.lower))) > Math.min(...all.map((e) => e.mean + wider * (e.upper - e.mean)));
+}
+
 export interface Count { responses: number; positives: number; impressions?: number; designEffect?: number }
 
 /** What a rate is of: impressions or, where there are fewer of them, answers. */

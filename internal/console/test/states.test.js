@@ -201,10 +201,11 @@ state("a challenger that only earns more needs somebody, and a promotion shows i
 
 state("an offer that fell in the last days does not stand out", async ({ page, api, says }) => {
   const answers = (offerId, n, rate, ago) => times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() }));
-  for (const of of [["star", 300, 40, 4], ["star", 100, 0, 0], ["plain", 1000, 10, 4], ["plain", 1000, 17, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });
+  for (const of of [["star", 300, 40, 4], ["star", 100, 0, 0], ["gone", 300, 60, 4], ["plain", 1000, 10, 4], ["plain", 1000, 17, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });
   await page.reload();
   const text = await says("today", /Needs attention\s+[Ss]tar\s+Since yesterday 0\.0\s% of 100 were a yes, before it was 40\.0/, /star fell to 0\.0/);
-  assert.doesNotMatch(text, /star stands out|plain fell/);
+  assert.doesNotMatch(text, /star stands out|plain fell|gone stands out/);
+  assert.match(text, /\nplain\s[^]*\ngone no answer since yesterday/);
 });
 
 state("a test has no loser where late answers could change that", async ({ api, says }) => {

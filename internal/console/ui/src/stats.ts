@@ -83,6 +83,10 @@ export function fellFrom(week: Count & { previous: Count }, last: Count, z: numb
   return before.responses > 0 && interval(last, z)[1] < interval(before, z)[0] / 2 ? before : undefined;
 }
 
+/** Whether it is no chance that an offer has none of the last days' answers: its share of the week's would be
+ *  ten of them or more. Chance gives none of ten once in 22 000 times. */
+export const missed = (offer: Count, week: Count, last: Count): boolean => offer.responses * last.responses >= 10 * Math.max(week.responses, 1);
+
 /** Whether answers to an offer seem to get lost: it has no noes, or its share is surely less than half
  *  or more than twice of what it was. */
 function suspect(o: Count & { previous: Count }, z: number): boolean {

@@ -6,7 +6,7 @@ import { base, useGet, useGets } from "./api";
 import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
-import { average, change, contacts, differ, fellFrom, interval, share, together, type Count } from "./stats";
+import { average, change, contacts, differ, fellFrom, interval, missed, share, together, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest } from "./verdict";
 
@@ -34,9 +34,16 @@ function useFalls(): Fall[] {
   });
 }
 
+/** The offers without an answer since yesterday, while the others had theirs. The share of the week is old then. */
+function useSilent(): (offer: Offer) => boolean {
+  const all = useGet<Offers>(week).data, last = useGet<Offers>(sinceYesterday).data;
+  if (!all || !last || (last.pagination.hasMore && last.data.at(-1)!.responses)) return () => false; // not all with answers are listed
+  return (offer) => missed(offer, all.total, last.total) && !last.data.some((o) => same(o, offer) && o.responses);
+}
+
 export function Today() {
   const offers = useGet<Offers>(week);
-  const o = offers.data, falls = useFalls(), winner = o && best(o, falls);
+  const o = offers.data, falls = useFalls(), silent = useSilent(), winner = o && best(o, falls, silent);
   const [drawn, setDrawn] = useState(false); // the answer comes first, a long table after it
   useEffect(() => { if (o) setDrawn(true); }, [!!o]);
   if (o && !o.total.responses && !o.previous.responses && !o.total.impressions) return <Empty />;
@@ -65,9 +72,9 @@ function tone(o: Offer, all: Offers, mean: number): Tone {
   return all.pagination.total < 2 ? "" : lower > mean ? "more" : upper < mean ? "less" : "";
 }
 
-function best(all: Offers, falls: Fall[]): Offer | undefined {
+function best(all: Offers, falls: Fall[], silent: (o: Offer) => boolean): Offer | undefined {
   const { mean, without } = average(all.total, all.data);
-  return all.data.find((o) => !without.includes(o) && !falls.some((f) => same(f.offer, o)) && tone(o, all, mean) === "more");
+  return all.data.find((o) => !without.includes(o) && !silent(o) && !falls.some((f) => same(f.offer, o)) && tone(o, all, mean) === "more");
 }
 
 /** Whether the share is another than it was, since when, and because of which offers. */
@@ -99,7 +106,7 @@ const orders: [string, string][] = [["best", "accepted most, allowing for chance
 /** Offers by how often they are accepted. Colour is for what chance does not explain. */
 function Works() {
   const [order, setOrder] = useState("best");
-  const offers = useGet<Offers>(order === "best" ? week : `${week}&order=${order}`), first = useGet<Offers>(week).data, falls = useFalls();
+  const offers = useGet<Offers>(order === "best" ? week : `${week}&order=${order}`), first = useGet<Offers>(week).data, falls = useFalls(), silent = useSilent();
   const [last, setLast] = useState<Offers>(); // while another order loads
   const shown = offers.data ?? last;
   useEffect(() => { if (offers.data) setLast(offers.data); }, [offers.data]);
@@ -107,7 +114,7 @@ function Works() {
   const { mean, without } = average((first ?? shown).total, (first ?? shown).data);
   // An offer with few answers has a range so wide that it would press the others together.
   const max = Math.min(niceMax(Math.max(...shown.data.map((o) => (contacts(o) >= 30 ? range(o, shown)[1] : o.rate ?? 0)), mean * 1.5)), 1);
-  const winner = first && best(first, falls);
+  const winner = first && best(first, falls, silent);
   return (
     <section>
       <div class="head">
@@ -132,17 +139,18 @@ function Works() {
 
 /** A hundred offers, and the next hundred for who asks for them. */
 function Rows({ offers, order, max, mean }: { offers: Offers; order: string; max: number; mean: number }) {
-  const [more, setMore] = useState(false), falls = useFalls();
+  const [more, setMore] = useState(false), falls = useFalls(), silent = useSilent();
+  const rows = order === "best" ? [...offers.data].sort((a, b) => Number(silent(a)) - Number(silent(b))) : offers.data;
   const next = useGet<Offers>(more && offers.pagination.cursor ? `${week}&order=${order}&cursor=${encodeURIComponent(offers.pagination.cursor)}` : null);
   return (
     <Fragment>
-      {offers.data.map((o) => (
+      {rows.map((o) => (
         <tr key={o.offerId + "/" + o.categoryId}>
-          <th scope="row">{o.name} <small>{remark(o, offers, mean, falls)}</small></th>
+          <th scope="row">{o.name} <small>{silent(o) ? "no answer since yesterday" : remark(o, offers, mean, falls)}</small></th>
           <td class="wide quiet">{o.categoryId}</td>
           <td class="n">{num(o.responses)}{o.impressions > o.responses && <small> of {num(o.impressions)} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
-          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={mean} tone={tone(o, offers, mean)} />}
+          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={mean} tone={silent(o) ? "" : tone(o, offers, mean)} />}
             <span class="sr">{range(o, offers).map(pct).join(" to ")}</span></td>
           <td class="n wide">{moved(o, offers)}</td>
         </tr>

@@ -175,15 +175,20 @@ state("a harmful challenger next to an equal one needs somebody", async ({ page,
 });
 
 state("a test has no winner where rate and value disagree", async ({ api, says }) => {
-  const { id } = await experiment(api, { Old: 30, Dear: 12, Cheap: 60 }, 700, [10, 100, 1]);
+  const { id, ids } = await experiment(api, { Old: 30, Dear: 12, Cheap: 60 }, 700, [10, 100, 1]);
+  await api("PUT", `v1/experiments/${id}`, { autoPromote: true });
+  await api("POST", "v1/respond/bulk", { outcomes: await times(100, () => ({ customerId: "heavy", modelId: ids[2], outcome: "dismiss" })) });
   const text = await says(`tests/${id}`, /Dear earns more, but is accepted less/, /earns 12\.00 against the champion's 3\.00/, /Cheap earns less, but is accepted more/, /Value to champion/);
+  assert.match(text, /becomes the champion by itself from \d+ \w+ on[^]*\+\d+ left out[^]*Answers are left out/);
   assert.doesNotMatch(text, /you may stop|better|worse|Make \w+ the champion/);
   await says("today", /Dear earns more/);
 });
 
 state("of several winners the one that earns most is offered, also after the end", async ({ api, says, click }) => {
   const { id } = await experiment(api, { Old: 10, Often: 60, Rich: 40 }, 400, [10, 10, 30]);
-  await says(`tests/${id}`, /Rich is better, and you may stop/, /Often is better than the champion too \(60\.0\s% accepted, earns 6\.00\)/, /Make Rich the champion/);
+  await api("PUT", `v1/experiments/${id}`, { status: "paused" });
+  await says("today", /To decide\s+Cards\s+It is paused, so everybody gets the champion\. Rich is better/);
+  await says(`tests/${id}`, /paused now/, /Rich is better, and you may stop/, /Often is better than the champion too \(60\.0\s% accepted, earns 6\.00\)/, /Make Rich the champion/);
   await click("End the test");
   await says("", /Ending does not make Rich the champion/);
   await click("End the test");
@@ -218,11 +223,16 @@ state("a test has no loser where late answers could change that", async ({ api, 
   assert.doesNotMatch(text, /you may stop|worse/);
 });
 
-state("paused models need somebody, and few answers show nothing", async ({ api, says }) => {
+state("paused models need somebody, and few answers show nothing", async ({ api, says, click }) => {
   const { id, ids } = await experiment(api, { Old: 1, New: 20, Third: 1 }, 20);
   for (const model of ids.slice(0, 2)) await api("PUT", `v1/algorithm-models/${model}`, { status: "paused" });
   await says("today", /The champion of cards is paused/, /That spoils the test/);
   await says("models", /1 of 3 models needs attention/);
+  await says(`tests/${id}`, /Old is paused, so its customers get an error/, /New is paused, so its customers get the champion/);
+  await says(`models/${ids[1]}`);
+  await click("Make champion");
+  await says("", /New is paused\. While it is, requests to the family would get an error/);
+  await click("Cancel");
   await api("PUT", `v1/experiments/${id}`, { status: "completed" });
   await says(`tests/${id}`, /Ended with too few answers/);
 });

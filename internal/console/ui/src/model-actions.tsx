@@ -3,6 +3,7 @@ import { h } from "preact";
 import { useState } from "preact/hooks";
 import { ApiError, call, refresh, useGet } from "./api";
 import { auc, field, num, pct } from "./format";
+import { stopped } from "./models";
 import { Act, Dialog, Problem } from "./parts";
 import { actsAsChampion, challenges, conclusion, latest, openTest, takesPart, useNames } from "./verdict";
 
@@ -102,6 +103,7 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
   const last = latest(tests.filter((e) => (champion ? e.championModelId === champion.modelId && challenges(e, model.id) : takesPart(e, model.id))));
   const open = openTest(model.family, tests), replaced = champion?.modelId ?? (open ?? last)?.championModelId;
   const before = replaced !== model.id && family.data?.members.find((m: any) => m.modelId === replaced);
+  const now = useGet<any>(`v1/algorithm-models/${model.id}`).data, idle = now && stopped(now);
   const [breaches, setBreaches] = useState<any[]>();
   const run = async () => {
     const set = (status: string) => call("POST", `v1/models/${model.id}/registry`, { status, ...(breaches && { bypassRollbackGuard: true }) });
@@ -121,8 +123,9 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
     done(champion && { id: champion.modelId, name: champion.name });
   };
   return (
-    <Dialog title={`Make ${model.name} the champion?`} confirm={breaches ? "Make it the champion all the same" : `Make ${model.name} the champion`} danger={!!breaches} close={close} run={run}>
+    <Dialog title={`Make ${model.name} the champion?`} confirm={breaches ? "Make it the champion all the same" : `Make ${model.name} the champion`} danger={!!(breaches || idle)} close={close} run={run}>
       <p>From now on all of <em>{model.family}</em> get it. {champion ? `${champion.name} becomes a challenger, and a test with it as the champion ends. You can make it the champion again.` : open && before ? `The test “${open.name}” ends. Its champion is ${before.name}.` : "The family has no champion now."}</p>
+      {idle && <p><strong>{model.name} is {idle}.</strong> While it is, requests to the family would get an error and no score.</p>}
       <Compare models={[...(before ? [{ id: before.modelId, name: before.name }] : []), model]} />
       {family.data && last && <Tested test={last} />}
       {breaches && <ul>{breaches.map((b) => <li>{signal(b.signal)}: {b.value.toFixed(2)}, the limit is {b.threshold.toFixed(2)}</li>)}</ul>}

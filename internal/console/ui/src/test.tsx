@@ -3,11 +3,12 @@ import { h } from "preact";
 import { useState } from "preact/hooks";
 import { call, refresh, useGet } from "./api";
 import { Interval, Lines, niceMax, Scale } from "./chart";
-import { amount, day, num, pct, points } from "./format";
+import { amount, day, num, pct, plural, points } from "./format";
 import { Promote, Undo } from "./model-actions";
+import { stopped } from "./models";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { conclusion, disagreement, ends, isOpen, openTest, useNames, variantName } from "./verdict";
+import { conclusion, disagreement, ends, isOpen, openTest, takesPart, useNames, variantName } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
 export const Test = ({ id }: { id: string }) => (/^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id) ? <Optimization id={id} /> : <Experiment id={id} />);
@@ -25,11 +26,27 @@ function Experiment({ id }: { id: string }) {
       <Answer sub={<span><strong>{e.name}</strong><br />{period(e)}. {verdict?.text}</span>} actions={<Decide experiment={e} verdict={verdict} unanswered={unanswered} />}>{verdict?.answer ?? e.name}</Answer>
       {unused(e, verdict, family) && <p>{family.champion.name} is still the champion, so nobody gets the winner.</p>}
       {unanswered && <p><em>{e.family}</em> has no champion: requests to the family get an error and no score.</p>}
-      {e.promotion && !e.promotion.promoted && <p class="quiet">Its winner was not promoted by itself: {e.promotion.reason}</p>}
+      {isOpen(e) && <Stopped experiment={e} />}
+      {e.promotion && !e.promotion.promoted ? <p class="quiet">Its winner was not promoted by itself: {e.promotion.reason}</p> : e.autoPromote && (isOpen(e) || e.status === "draft") && <p class="why">{automatic(e, r)}</p>}
       <Panel title="Variants" note="how often each is accepted, with the range that chance explains" of={results}>{(d) => <Variants results={d} names={names} champion={family?.champion?.modelId} />}</Panel>
       {r && <Days results={r} names={names} />}
     </div>
   );
+}
+
+/** The days of a test count from the last change of its split. */
+function automatic(e: any, results: any): string {
+  const from = ends({ ...e, startedAt: results?.countedSince ?? e.startedAt });
+  const when = !e.startedAt ? ` after ${plural(e.promoteAfterDays, "day")}` : from > Date.now() ? ` from ${day(from)} on` : "";
+  return `While the test runs, a winner becomes the champion by itself${when}. It must be accepted at least 5\u202f% more often than the champion, and pass the other checks of a promotion.`;
+}
+
+/** The models of a test that give no scores. They may be of several families. */
+function Stopped({ experiment: e }: { experiment: any }) {
+  const models: any[] = useGet<any>("v1/monitoring?days=1").data?.data ?? [];
+  return <div>{models.filter((m) => stopped(m) && takesPart(e, m.modelId)).map((m) => (
+    <div class="problem"><p><a href={`#/models/${m.modelId}`}>{m.name}</a> is {stopped(m)}, so {m.modelId === e.championModelId ? "its customers get an error and no score" : "its customers get the champion. That spoils the test while it runs"}.</p></div>
+  ))}</div>;
 }
 
 /** Whether a test has ended with a better challenger, and the champion has stayed. */
@@ -45,7 +62,7 @@ function useUnanswered(e: any, family: any): boolean {
 function period(e: any): string {
   if (!e.startedAt) return "Not started";
   if (e.endedAt) return `${day(e.startedAt)} to ${day(e.endedAt)}`;
-  return `Since ${day(e.startedAt)}, planned until ${day(ends(e))}`;
+  return `Since ${day(e.startedAt)}, ${e.status === "paused" ? "paused now" : `planned until ${day(ends(e))}`}`;
 }
 
 interface Named { results: any; names: Map<string, string> }
@@ -64,7 +81,7 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
           return (
             <tr>
               <th scope="row"><a href={`#/models/${v.modelId}`}>{name ?? variantName(v.variant)}</a> {name && <small>{v.modelId !== now && champion ? "champion of the test" : v.variant.startsWith("__") ? variantName(v.variant).toLowerCase() : v.modelId === now && "champion now"}</small>}</th>
-              <td class="n">{num(v.samples)}{v.open > 0 && <small> +{num(v.open)} open</small>}</td>
+              <td class="n">{num(v.samples)}{v.open > 0 && <small> +{num(v.open)} open</small>}{v.excess > 0 && <small> +{num(v.excess)} left out</small>}</td>
               <td class="n strong">{v.samples ? pct(v.rate) : "–"}</td>
               <td class="chart">{v.samples > 0 && <Interval value={v.rate} lower={v.ciLower} upper={v.ciUpper} max={max} tone={trusted && a.conclusive && !champion ? (a.lower > 0 ? "more" : "less") : ""} />}<span class="sr">{pct(v.ciLower)} to {pct(v.ciUpper)}</span></td>
               <td class="n">{champion || !v.samples ? "" : a.lower <= -1 && a.upper >= 1 ? "–" : `${points(a.lower)} to ${points(a.upper)}`}</td>
@@ -78,6 +95,7 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
       </table>
       {!valued && !results.variants.some((v: any) => v.late?.value) && <p class="quiet">If your application ranks offers by value, a variant with fewer yeses may earn more. Send a conversionValue with each yes to compare that.</p>}
       {late && <p class="quiet">Late answers came after the reward window. They are in no other column, and more may still come.</p>}
+      {results.variants.some((v: any) => v.excess > 0) && <p class="quiet">Answers are left out where a few customers answer far more often than the others, so that they do not decide the test. The figures by day have all answers.</p>}
       {results.countedSince && <p class="quiet">Counted since {day(results.countedSince)}, when the split was changed.</p>}
       {results.variants.some((v: any) => v.open > 0) && <p class="quiet">Open answers count when the reward windows of their decisions are over: until then nobody knows who will not answer.</p>}
     </Scroll>

@@ -8,7 +8,7 @@ import { day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { average, change, contacts, differ, fellFrom, interval, missed, share, together, type Count } from "./stats";
 import { stopped, worst } from "./models";
-import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest } from "./verdict";
+import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, type Conclusion } from "./verdict";
 
 interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number; doubts?: Doubts }
 interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
@@ -187,20 +187,16 @@ function Needs() {
   const experiments = useGet<any[]>("+v1/experiments");
   const jobs = useGet("v1/jobs?limit=100");
   const models = useGet("v1/monitoring?days=1"), optimizations = useGet("v2/optimizations?limit=100");
-  const active = (experiments.data ?? []).filter((e) => e.status === "active"), running = active.slice(0, mostResults);
+  const open = ["active", "paused"].flatMap((status) => (experiments.data ?? []).filter((e) => e.status === status)), checked = open.slice(0, mostResults);
   const live: any[] = (optimizations.data?.optimizations ?? []).filter((o: any) => o.status === "live");
   const lifts = useGets(live.slice(0, mostResults).map((o) => `v2/optimizations/${o.id}/results`));
-  const results = useGets(running.map((e) => `v1/experiments/${e.id}/results`));
+  const results = useGets(checked.map((e) => `v1/experiments/${e.id}/results`));
   const lately = useGet(sinceYesterday), needs: Need[] = ofFalls(useFalls());
   const members: any[] = (families.data ?? []).flatMap((f) => f.members.map((m: any) => ({ ...m, family: f.family })));
   const names = new Map<string, string>(members.map((m) => [m.modelId, members.some((o) => o.name === m.name && o.modelId !== m.modelId) ? `${m.name} (${m.family})` : m.name]));
   const later = (alerts.data ?? []).filter((a) => !due(a));
   needs.push(...grouped((alerts.data ?? []).filter(due)).map((found) => ofAlerts(found, names)));
-  running.forEach((e, i) => {
-    const verdict = results[i].data && conclusion(e, results[i].data, names);
-    if (!(verdict?.decided || verdict?.broken || verdict?.harmful || Date.now() >= ends(e))) return;
-    needs.push({ mark: verdict?.harmful ? "warning" : "decide", title: e.name, text: verdict ? `${verdict.answer}. ${verdict.text}` : "Its planned days are over.", link: `#/tests/${e.id}`, action: "Decide" });
-  });
+  needs.push(...checked.flatMap((e, i) => ofExperiment(e, results[i].data && conclusion(e, results[i].data, names))));
   needs.push(...live.flatMap((o, i) => ofOptimization(o, lifts[i]?.data)), ...(models.data?.data ?? []).flatMap((m: any) => ofModel(m, experiments.data ?? [])));
   needs.push(...(families.data ?? []).flatMap((f) => ofFamily(f, experiments.data ?? [])));
   for (const j of failures(jobs.data?.data ?? [])) {
@@ -219,7 +215,7 @@ function Needs() {
           {needs.length > 20 && <li><span />and {needs.length - 20} more</li>}
         </ul>
       )}
-      {(Math.max(active.length, live.length) > mostResults || optimizations.data?.total > 100) && <p class="quiet">Not all running tests were checked: see <a href="#/tests">Tests</a>.</p>}
+      {(Math.max(open.length, live.length) > mostResults || optimizations.data?.total > 100) && <p class="quiet">Not all running tests were checked: see <a href="#/tests">Tests</a>.</p>}
       {later.length > 0 && <details><summary>{plural(later.length, "snoozed alert")}</summary><ul class="needs">{later.map((a) => (
         <li><Marked as={a.severity} /><div><strong>{names.get(a.modelId) ?? a.modelKey}</strong><p>{told([a])}. {snoozed(a)}</p></div><span class="does"><Snooze alerts={[a]} /></span></li>
       ))}</ul></details>}
@@ -244,6 +240,13 @@ function ofAlerts(alerts: any[], names: Map<string, string>): Need {
   if (each.length === 1) return { ...need, title: name(first), text: text + ".", action: "See the model" };
   const same = alerts.every((a) => a.rule === "predictor_psi" || text.includes(told([a])));
   return { ...need, title: first.family, text: `${each.length > 3 ? plural(each.length, "model") : list(each.map(name))}: ${text}.${same ? "" : ` The figures are of ${name(first)}.`}`, action: "See a model" };
+}
+
+/** A paused test harms nobody and its days do not matter, but its winner waits. */
+function ofExperiment(e: any, v?: Conclusion): Need[] {
+  const need = { title: e.name, text: v ? `${v.answer}. ${v.text}` : "Its planned days are over.", link: `#/tests/${e.id}`, action: "Decide" };
+  if (e.status === "paused") return v?.decided ? [{ ...need, mark: "decide", text: `It is paused, so everybody gets the champion. ${need.text}` }] : [];
+  return v?.decided || v?.broken || v?.harmful || Date.now() >= ends(e) ? [{ ...need, mark: v?.harmful ? "warning" : "decide" }] : [];
 }
 
 function ofOptimization(o: any, results: any): Need[] {

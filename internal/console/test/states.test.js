@@ -147,6 +147,8 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
   await says("", /held out brought nothing/);
   await api("DELETE", `v2/models/${o.model_id}`);
   await says("today", /It serves nothing/);
+  await api("PATCH", `v2/optimizations/${o.id}`, { status: "archived" });
+  await says("tests", /Page\tArchived.*\toptimization\tarchived/);
 });
 
 /** A running test of scorecards with these rates in percent; the first is the champion. */
@@ -289,14 +291,16 @@ state("a customer is looked up, and nothing is recorded", async ({ page, api, sa
   const { id } = await bandit(api), writes = [];
   await api("POST", "v1/respond", { customerId: hostile, offerId: "letter", outcome: "impression" });
   page.on("request", (r) => r.method() !== "GET" && !r.url().includes("dryRun=true") && writes.push(r.url()));
+  // Names of offers are replicated in the background.
+  await page.route("**/v1/offers?*", (r) => r.fulfill({ json: { data: [{ offerId: "letter", name: "Spring letter" }, { offerId: "basic", name: "basic" }] } }));
   await says("customers/nobody", /Nothing is recorded of nobody/);
   await page.getByLabel("Customer id").fill(hostile);
   await click("Look up");
   await click("Why gold?");
   await says("", /has 2 recorded outcomes/, /decision dec_\w+ of Cards/, /segment student/, /Not known here/, /gold \(this one\)/);
   assert.deepEqual(await page.violations(), []);
-  await click("Why letter?");
-  assert.doesNotMatch(await says("", /names no model/), /Ranked again/);
+  await click("Why Spring letter?");
+  assert.doesNotMatch(await says("", /Spring letter letter\t/, /names no model/), /Ranked again/);
   await api("DELETE", `v1/algorithm-models/${id}`);
   await page.reload();
   await click("Why gold?");

@@ -6,7 +6,7 @@ import { exact, field, pairs, plural } from "./format";
 import { stopped } from "./models";
 import { Answer, Panel, Scroll, When } from "./parts";
 import { One } from "./ranking";
-import { inputs, useRecalled, type Recalled } from "./recall";
+import { commonOffers, inputs, useRecalled, type Recalled } from "./recall";
 
 const link = (customer: string) => `#/customers/${encodeURIComponent(customer)}`;
 
@@ -16,6 +16,7 @@ export function Customers({ id = "" }: { id?: string }) {
   const [chosen, setChosen] = useState<any>();
   const history = useGet<any>(`v1/interaction-history?limit=20${id && "&customerId=" + encodeURIComponent(id)}${cursor && "&cursor=" + encodeURIComponent(cursor)}`);
   const models = useGet<any[]>("+v1/algorithm-models"), page = history.data;
+  const offers: any[] = useGet<any>(commonOffers).data?.data ?? [], name = (row: any): string => offers.find((o) => o.offerId === row.offerId)?.name ?? row.offerId;
   const count = page && (cursor || page.pagination.hasMore ? "more than 20 recorded outcomes" : plural(page.data.length, "recorded outcome"));
   return (
     <div>
@@ -32,26 +33,26 @@ export function Customers({ id = "" }: { id?: string }) {
           <thead><tr><th scope="col">Offer</th><th scope="col">Outcome</th><th scope="col">When</th><th scope="col" class="wide">Channel</th><th scope="col" class="wide">Model</th><th scope="col">{id ? <span class="sr">Reasons</span> : "Customer"}</th></tr></thead>
           <tbody>{d.data.map((r: any) => (
             <tr key={r.interactionId}>
-              <th scope="row">{r.offerId ?? "not named"}</th><td>{field(r.outcome)}</td><td class="quiet"><When at={r.timestamp} /></td><td class="wide quiet">{r.channelId}</td>
+              <th scope="row">{name(r) ?? "not named"} {name(r) !== r.offerId && <small>{r.offerId}</small>}</th><td>{field(r.outcome)}</td><td class="quiet"><When at={r.timestamp} /></td><td class="wide quiet">{r.channelId}</td>
               <td class="wide quiet">{models.data?.find((m) => m.id === r.modelId)?.name ?? r.modelId}</td>
-              <td>{id ? r.offerId && <button type="button" aria-label={`Why ${r.offerId}?`} onClick={() => setChosen(r)}>Why?</button> : r.customerId && <a href={link(r.customerId)}>{r.customerId}</a>}</td>
+              <td>{id ? r.offerId && <button type="button" aria-label={`Why ${name(r)}?`} onClick={() => setChosen(r)}>Why?</button> : r.customerId && <a href={link(r.customerId)}>{r.customerId}</a>}</td>
             </tr>
           ))}</tbody>
         </table>
         <p class="actions">{cursor && <button type="button" onClick={() => setCursor("")}>Newest</button>}{d.pagination.hasMore && <button type="button" onClick={() => setCursor(d.pagination.cursor)}>Older</button>}</p></Scroll>}</Panel>
-      {chosen && <Panel of={models}>{(all: any[]) => <Why key={chosen.interactionId} row={chosen} models={all} />}</Panel>}
+      {chosen && <Panel of={models}>{(all: any[]) => <Why key={chosen.interactionId} row={chosen} offer={name(chosen)} models={all} />}</Panel>}
     </div>
   );
 }
 
-function Why({ row, models }: { row: any; models: any[] }) {
+function Why({ row, offer, models }: { row: any; offer: string; models: any[] }) {
   const model = models.find((m) => m.id === row.modelId), known = pairs(inputs(row)), heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => heading.current!.focus(), []);
   const name = model ? <a href={`#/models/${model.id}`}>{model.name}</a> : `${row.modelId}, which is not found now`;
   return (
     <div>
       <section class="why">
-        <h2 ref={heading} tabIndex={-1}>Why {row.offerId}? <small>{field(row.outcome)}, {exact(row.timestamp)}</small></h2>
+        <h2 ref={heading} tabIndex={-1}>Why {offer}? <small>{field(row.outcome)}, {exact(row.timestamp)}</small></h2>
         <p><strong>Recorded.</strong> {!row.modelId ? "The outcome names no model, so it is not known who chose the offer." : row.joined ? <span>It belongs to the decision <code>{row.decisionId}</code> of {name}.</span> : <span>The outcome names the model {name}. It was not matched with a decision, so the model may have seen other inputs.</span>}
           {" "}{known ? `Customer and context: ${known}.` : "It has no attributes of the customer."}</p>
         <p><strong>Not known here.</strong> Which other offers there were, their scores and values, whether this one was first, and whether a bandit was only trying it.{row.decisionId && " If this decision was logged, the files of the decision log have its ranking."}</p>

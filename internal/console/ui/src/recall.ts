@@ -11,6 +11,9 @@ export interface Recalled { offers: Offer[]; rows: any[] }
 export const channel = "channel.id";
 export const mostOffers = 12;
 
+/** The offers with most answers, and their names. */
+export const commonOffers = "v1/offers?days=28&order=responses&limit=100";
+
 /** What an interaction says of its customer. */
 export const inputs = (row: any): Record<string, unknown> => ({ ...row.attributes, ...row.context, ...(row.channelId && { [channel]: row.channelId }) });
 
@@ -27,7 +30,7 @@ async function recall(family: Set<string>, first?: any): Promise<Recalled> {
   const history = async (query: string): Promise<any[]> => (await call("GET", "v1/interaction-history?" + query)).data;
   const ours = (row: any) => !row.modelId || family.has(row.modelId);
   const prefer = <T,>(all: T[], good: (x: T) => unknown, least = 1) => (all.filter(good).length >= least ? all.filter(good) : all);
-  const [recent, report] = await Promise.all([history("limit=100"), call("GET", "v1/offers?days=28&order=responses&limit=100")]);
+  const [recent, report] = await Promise.all([history("limit=100"), call("GET", commonOffers)]);
   const ids = [...new Set<string>([first, ...recent.filter(ours), ...report.data].map((x) => x?.offerId).filter(Boolean))].slice(0, mostOffers);
   const found = await Promise.all(ids.map(async (id) => ({ id, rows: id === first?.offerId ? [first] : prefer(await history(`limit=20&offerId=${encodeURIComponent(id)}`), ours) })));
   const offers = prefer(found, (f) => f.rows.some(ours), first ? 1 : 2).map(({ id, rows }): Offer => {

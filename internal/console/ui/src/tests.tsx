@@ -9,12 +9,15 @@ interface Row { id: string; name: string; kind: string; state: string; running: 
 
 export function Tests() {
   const experiments = useGet<any[]>("+v1/experiments");
-  const optimizations = useGet<any>("v2/optimizations?limit=100");
+  const optimizations = useGet<any>("v2/optimizations?limit=100"), withArchived = useGet<any>("v2/optimizations?limit=100&include_archived=true");
+  // Two lists, so that archived ones cannot take the place of live ones.
+  const listed = new Map<string, any>([withArchived, optimizations].flatMap((l) => l.data?.optimizations ?? []).map((o: any) => [o.id, o]));
+  const failed = [optimizations, withArchived].find((l) => l.error);
   // Both or nothing: rows that come later would push the others away from under the pointer.
-  const complete = experiments.data && (optimizations.data || optimizations.error);
+  const complete = experiments.data && ((optimizations.data && withArchived.data) || failed);
   const rows: Row[] = !complete ? [] : [
     ...(experiments.data ?? []).map((e) => ({ id: e.id, name: e.name, kind: "experiment", state: e.status, running: e.status === "active", at: e.startedAt ?? e.createdAt, item: e })),
-    ...(optimizations.data?.optimizations ?? []).map((o: any) => ({ id: o.id, name: o.name, kind: "optimization", state: o.status, running: o.status === "live", at: o.created_at, item: o })),
+    ...[...listed.values()].map((o) => ({ id: o.id, name: o.name, kind: "optimization", state: o.status, running: o.status === "live", at: o.created_at, item: o })),
   ].sort((a, b) => Number(b.running) - Number(a.running) || b.at.localeCompare(a.at));
   const running = rows.filter((r) => r.running).length;
   const list = useRows(rows, (r) => `${r.name} ${r.kind} ${r.state}`, "a test");
@@ -31,7 +34,7 @@ export function Tests() {
       <Answer sub="An experiment compares models, an optimization variants of a page or a mail.">
         {!complete ? "Tests" : !rows.length ? "No tests yet" : !running ? "No test is running" : `${plural(running, "test")} ${running === 1 ? "is" : "are"} running${known ? `, ${decided || "none"} ${decided > 1 ? "are" : "is"} decided` : ""}`}
       </Answer>
-      {optimizations.error && <Problem error={optimizations.error} again={optimizations.again} />}
+      {failed && <Problem error={failed.error!} again={failed.again} />}
       <Panel of={experiments}>
         {list.filter}
         {!complete ? <Waiting /> : rows.length > 0 ? <Scroll label="Tests">
@@ -47,7 +50,7 @@ export function Tests() {
           </table>
         </Scroll> : <p class="quiet">To compare a model with the champion of its family: <code>praetor experiments create</code></p>}
         {list.more}
-        {optimizations.data?.total > 100 && <p class="quiet">Only 100 of {optimizations.data.total} optimizations are listed.</p>}
+        {withArchived.data?.total > listed.size && <p class="quiet">Only {listed.size} of {withArchived.data.total} optimizations are listed.</p>}
       </Panel>
     </div>
   );

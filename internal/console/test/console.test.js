@@ -416,6 +416,7 @@ visit("an admin is shown the breaches of the rollback guard, and may go on", { e
   await button(page, "Make champion").click();
   await button(page, "Make Cards, logistic the champion").click();
   await page.getByText(/AUC, relative drop/).waitFor();
+  await page.getByText("By its figures it would be a worse champion.").waitFor();
   await button(page, "Make it the champion all the same").click();
   await page.getByRole("dialog").waitFor({ state: "detached" });
   assert.equal((await node.api("GET", "v1/families/cards")).champion.modelId, shop.logistic.id);

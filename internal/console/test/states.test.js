@@ -14,8 +14,8 @@ after(async () => {
   await node?.stop();
 });
 
-const state = (name, body) => test(name, async () => {
-  const tenant = `state-${++tenants}`, key = await node.tenant(tenant), page = await browser.open(node, key, { hash: "system" });
+const state = (name, body, expected) => test(name, async () => {
+  const tenant = `state-${++tenants}`, key = await node.tenant(tenant), page = await browser.open(node, key, { hash: "system", expected });
   const api = (method, path, data) => node.api(method, path, data, key), text = () => page.locator("main").innerText();
   let shots = 0;
   /** Goes to a page, if one is named, and waits for all patterns. */
@@ -265,6 +265,21 @@ state("the winner of an ended test is offered to a family without a champion", a
   await click("Make Old the champion");
   await says("", /From the test “Cards”: The champion is better/);
 });
+
+state("refusals have the words of the pages", async ({ page, api, says, click }) => {
+  const { ids } = await experiment(api, { Old: 0, New: 0 }, 10);
+  const second = await api("POST", "v1/experiments", { key: "second", name: "Second", championModelId: ids[0], challengers: [{ modelId: ids[1], trafficPct: 50 }] });
+  await says(`tests/${second.id}`);
+  await click("Start");
+  await says("", /Another test of this family is running/);
+  await says(`models/${ids[1]}`);
+  await click("Train");
+  await says("", /A training needs 50 recorded outcomes\. There are 20\./);
+  await click("Delete");
+  await page.getByLabel(/to confirm/).fill("new");
+  await click("Delete the model");
+  await says("", /End the test first/);
+}, /409|422/);
 
 const offers = [{ id: "gold", value: 200, attributes: { fee: 95 } }, { id: "basic", value: 20, attributes: { fee: 0 } }];
 const request = { channelId: "app", customerAttributes: { segment: "student", age: 24, tags: ["new"] }, context: { device: "phone" }, offers };

@@ -1,5 +1,6 @@
 // Calls of the API with the key of this tab, and resources that stay current.
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import { plainly } from "./refusals";
 
 const stored = "praetor.key", chosen = "praetor.tenant";
 
@@ -37,7 +38,7 @@ export function actIn(tenant: string): void {
   changed();
 }
 
-/** Calls the API. Throws an ApiError with the API's own sentence. */
+/** Calls the API. Throws an ApiError with the API's sentence, or a plainer one. */
 export async function call<T = any>(method: string, path: string, body?: unknown, key = session.key): Promise<T> {
   const headers: Record<string, string> = { Authorization: "Bearer " + key };
   if (body !== undefined) headers["Content-Type"] = "application/json";
@@ -58,7 +59,7 @@ export async function call<T = any>(method: string, path: string, body?: unknown
     const e = json?.error ?? {};
     const details = (e.details ?? []).map((d: any) => `${d.path}: ${d.message}`).filter((d: string) => d !== e.message).join("; ");
     const id = e.requestId ?? json?.meta?.request_id ?? answer.headers.get("X-Request-Id") ?? "";
-    throw new ApiError(answer.status, (e.message ?? `The node answered ${answer.status}.`) + (details ? ` (${details})` : ""), id, json);
+    throw new ApiError(answer.status, plainly((e.message ?? `The node answered ${answer.status}.`) + (details ? ` (${details})` : "")), id, json);
   }
   if (method === "GET" && path.startsWith("v1/")) setStale(answer.headers.get("X-Stale") === "true");
   return json as T;

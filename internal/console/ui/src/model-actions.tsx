@@ -5,6 +5,7 @@ import { ApiError, call, refresh, useGet } from "./api";
 import { auc, field, num, pct } from "./format";
 import { stopped } from "./models";
 import { Act, Dialog, Problem } from "./parts";
+import { plainly } from "./refusals";
 import { actsAsChampion, challenges, conclusion, latest, openTest, takesPart, useNames } from "./verdict";
 
 const trained = (type: string): boolean => type !== "external_endpoint";
@@ -79,7 +80,7 @@ function Train({ path, model }: { path: string; model: any }) {
   return (
     <span class="act">
       {underWay(job) ? <span class="act"><progress aria-label={`Training of ${model.name}`} max="1" value={job.progress} /><Act needs="editor" onClick={cancel}>Cancel the training</Act></span> : <Act needs="editor" onClick={start}>Train</Act>}
-      {job && !underWay(job) && <small role="status">{job.status === "succeeded" ? `trained${job.metrics?.auc == null ? "" : `, AUC ${auc(job.metrics.auc)}`}` : job.error?.message ?? job.status}</small>}
+      {job && !underWay(job) && <small role="status">{job.status === "succeeded" ? `trained${job.metrics?.auc == null ? "" : `, AUC ${auc(job.metrics.auc)}`}` : plainly(job.error?.message ?? job.status)}</small>}
       {error && <Problem error={error} />}
     </span>
   );

@@ -6,6 +6,7 @@ import { base, useGet, useGets } from "./api";
 import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
+import { plainly } from "./refusals";
 import { average, change, contacts, differ, fellFrom, interval, missed, share, together, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, type Conclusion } from "./verdict";
@@ -200,7 +201,7 @@ function Needs() {
   needs.push(...live.flatMap((o, i) => ofOptimization(o, lifts[i]?.data)), ...(models.data?.data ?? []).flatMap((m: any) => ofModel(m, experiments.data ?? [])));
   needs.push(...(families.data ?? []).flatMap((f) => ofFamily(f, experiments.data ?? [])));
   for (const j of failures(jobs.data?.data ?? [])) {
-    needs.push({ mark: "warning", title: "A training failed", text: j.error?.message ?? "The job says no reason.", link: `#/models/${j.modelId}`, action: "See the model" });
+    needs.push({ mark: "warning", title: "A training failed", text: plainly(j.error?.message ?? "The job says no reason."), link: `#/models/${j.modelId}`, action: "See the model" });
   }
   needs.sort((a, b) => urgency.indexOf(a.mark) - urgency.indexOf(b.mark));
   const sources = [alerts, families, experiments, jobs, models, optimizations, lately, ...results, ...lifts], complete = sources.every((s) => s.data);

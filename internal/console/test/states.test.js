@@ -176,6 +176,16 @@ state("a harmful challenger next to an equal one needs somebody", async ({ page,
   await says(`models/${ids[2]}`, /Same is fine/);
 });
 
+state("each of five variants has a line", async ({ page, api, says }) => {
+  const ids = await times(5, async (i) => (await api("POST", "v1/algorithm-models", { key: `m${i}`, name: `M${i}`, family: "cards", modelType: "scorecard" })).id);
+  const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString();
+  const e = await api("POST", "v1/experiments", { key: "cards", name: "Cards", status: "active", startedAt: ago(3), championModelId: ids[0], challengers: ids.slice(1).map((modelId) => ({ modelId, trafficPct: 25 })) });
+  await api("POST", "v1/respond/bulk", { outcomes: await times(100, (i) => ({ customerId: `c${i}`, modelId: ids[i % 5], outcome: i < 10 * (1 + i % 5) ? "accept" : "dismiss", timestamp: ago(1 + i % 2) })) });
+  await says(`tests/${e.id}`, /Accepted by day/);
+  const strokes = await page.locator(".stroke").evaluateAll((all) => all.map((e) => getComputedStyle(e)).filter((s) => s.stroke !== "none").map((s) => s.stroke + s.strokeDasharray));
+  assert.equal(new Set(strokes).size, 5);
+});
+
 state("a test has no winner where rate and value disagree", async ({ api, says }) => {
   const { id, ids } = await experiment(api, { Old: 30, Dear: 12, Cheap: 60 }, 700, [10, 100, 1]);
   await api("PUT", `v1/experiments/${id}`, { autoPromote: true });

@@ -67,6 +67,9 @@ function dawn(): string {
   return d.getHours() || d.getMinutes() ? `${d.getHours()}:${String(d.getMinutes()).padStart(2, "0")}` : "";
 }
 
+/** Four colours and three kinds of dashes tell twelve lines apart. */
+const pen = (k: number): string => `line${k % 4} dash${k % 3}`;
+
 /** Lines over days, with a band where they have one, and the same figures as a table. */
 export function Lines({ labels, lines, show = pct, min = 0, max, what }: LinesProps) {
   const n = labels.length, begin = dawn();
@@ -83,13 +86,13 @@ export function Lines({ labels, lines, show = pct, min = 0, max, what }: LinesPr
           {steps.map((s) => <line class="grid" x1="0" x2="100%" y1={y(s) + "%"} y2={y(s) + "%"} />)}
         </svg>
         <svg class="frame" viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
-          {lines.map((l, k) => <g class={"line line" + k}>
+          {lines.map((l, k) => <g class={"line " + pen(k)}>
             {l.lower && l.upper && <path class="band" d={band(l.lower, l.upper, x, y)} />}
             <path class="stroke" d={path(l.values, x, y)} />
           </g>)}
         </svg>
         <svg class="frame" aria-hidden="true">
-          {lines.map((l, k) => l.values.map((v, i) => v != null && alone(l.values, i) && <g class={"line" + k}>
+          {lines.map((l, k) => l.values.map((v, i) => v != null && alone(l.values, i) && <g class={pen(k)}>
             {l.lower?.[i] != null && <line class="range" x1={x(i) + "%"} x2={x(i) + "%"} y1={y(l.lower[i]!) + "%"} y2={y(l.upper![i]!) + "%"} />}
             <circle class="dot" cx={x(i) + "%"} cy={y(v) + "%"} r="4" />
           </g>))}
@@ -103,7 +106,7 @@ export function Lines({ labels, lines, show = pct, min = 0, max, what }: LinesPr
         {marks.map((i) => <span class={"xlabel" + (i === 0 && n > 1 ? " first" : i === n - 1 && n > 1 ? " last" : "")} style={{ left: x(i) + "%" }} aria-hidden="true">{labels[i]}</span>)}
       </div>
       {begin && <p class="axes">days begin at {begin} here, as they are UTC</p>}
-      {lines.length > 1 && <p class="legend" aria-hidden="true">{lines.map((l, k) => <span class={"line" + k}><i />{l.name}</span>)}</p>}
+      {lines.length > 1 && <p class="legend" aria-hidden="true">{lines.map((l, k) => <span class={pen(k)}><i />{l.name}</span>)}</p>}
       <Figures what={what} head={["Day, UTC", ...lines.flatMap((l) => [l.name, ...(l.lower ? ["from", "to"] : [])])]}
         rows={labels.map((label, i) => [label, ...lines.flatMap((l) => [l.values[i], ...(l.lower ? [l.lower[i], l.upper![i]] : [])]).map((v) => (v == null ? "–" : show(v)))])} />
     </figure>
@@ -113,11 +116,11 @@ export function Lines({ labels, lines, show = pct, min = 0, max, what }: LinesPr
 const alone = (v: (number | null)[], i: number): boolean => v[i - 1] == null && v[i + 1] == null;
 
 function path(values: (number | null)[], x: (i: number) => number, y: (v: number) => number): string {
-  let d = "", pen = "M";
+  let d = "", step = "M";
   values.forEach((v, i) => {
-    if (v == null) { pen = "M"; return; }
-    d += `${pen}${x(i).toFixed(2)} ${y(v).toFixed(2)}`;
-    pen = "L";
+    if (v == null) { step = "M"; return; }
+    d += `${step}${x(i).toFixed(2)} ${y(v).toFixed(2)}`;
+    step = "L";
   });
   return d;
 }

@@ -6,7 +6,7 @@ const make = (name, properties, ...children) => {
   node.append(...children);
   return node;
 };
-const base = location.pathname.replace(/\/(docs)?$/, ""); // right behind any proxy's path
+const base = location.origin + location.pathname.replace(/\/(docs)?$/, ""); // right behind any proxy's path
 const keyName = "praetor.key"; // as the console has it, so who is signed in there is signed in here
 
 const operations = [...document.querySelectorAll("article")].map((article) => ({
@@ -51,11 +51,14 @@ function requestOf({ dataset }, form) {
 }
 
 const quoted = (text) => `'${text.replaceAll("'", String.raw`'\''`)}'`;
-const asCurl = ({ url, method, headers, body }) => [`curl -X ${method} ${quoted(location.origin + url)}`,
+const asCurl = ({ url, method, headers, body }) => [`curl -X ${method} ${quoted(url)}`,
   ...Object.entries(headers).map(([name, value]) => (name === "Authorization" ? '-H "Authorization: Bearer $PRAETOR_KEY"' : `-H ${quoted(`${name}: ${value}`)}`)),
   ...(body ? [`-d ${quoted(body)}`] : [])].join(" \\\n  ");
 
 const most = 200_000; // characters of an answer that are shown
+
+/** Leaves a number as it was written: JavaScript would round a whole one above 2^53. */
+const asSent = (_, value, context) => (typeof value === "number" && context ? JSON.rawJSON(context.source) : value);
 
 /** Sends a request and shows the answer while it comes: some are streams without an end. */
 async function send(request, output, signal) {
@@ -67,8 +70,10 @@ async function send(request, output, signal) {
   for (let part; reader && text.length < most && !(part = await reader.read()).done;) output.textContent = head + (text += part.value);
   if (text.length >= most) await reader.cancel();
   try {
-    output.textContent = head + JSON.stringify(JSON.parse(text), null, 2);
-  } catch {} // it is no JSON, and stays as it came
+    output.textContent = head + JSON.stringify(JSON.parse(text, asSent), null, 2);
+  } catch { // it is no JSON, and stays as it came
+    if (text.length >= most) output.textContent += "\n… The rest is not shown; curl gets all of it.";
+  }
 }
 
 function formOf(article) {
@@ -85,10 +90,11 @@ function formOf(article) {
   const stop = make("button", { type: "button", textContent: "Stop", disabled: true });
   const form = make("form", {}, ...fields, headers, make("button", { textContent: "Send" }), " ", stop, output, command);
   const refresh = () => { command.textContent = asCurl(requestOf(article, form)); };
-  form.addEventListener("input", refresh);
+  for (const source of [form, key]) source.addEventListener("input", refresh);
   refresh();
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
+    if (!stop.disabled) return; // a second request would leave the first one without its Stop
     const control = new AbortController();
     stop.onclick = () => control.abort();
     stop.disabled = output.hidden = false;

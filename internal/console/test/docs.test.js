@@ -54,5 +54,9 @@ test("try it, below a proxy's path", async () => {
   assert.match(await send("#put-api-v1-outcome-types-key", { "key *": "applied", body: '{"name":"It\'s done"}' }), /^200 [^]*"name": "It's done"/);
   assert.match(await page.locator("#put-api-v1-outcome-types-key").getByLabel("the same with curl").innerText(), /^curl -X PUT '.*\/tools\/praetor\/api\/v1\/outcome-types\/applied'[^]*\$PRAETOR_KEY[^]*It'\\''s done/);
   assert.match(await send("#get-api-v1-outcome-types", { limit: "1" }), /^200 [^]*"hasMore": true/);
+  await page.route("**/api/v1/me", (r) => r.fulfill({ body: '{"seed":18446744073709551615}' }));
+  assert.match(await send("#get-api-v1-me"), /"seed": 18446744073709551615/);
+  await page.getByLabel("API key").fill("");
+  assert.doesNotMatch(await page.locator("#get-api-v1-me").getByLabel("the same with curl").innerText(), /Authorization/);
   assert.deepEqual(page.faults, []);
 });

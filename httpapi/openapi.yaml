@@ -5816,6 +5816,7 @@ components:
         member: {type: string, description: "of a set, the member whose presence this is about"}
         kind: {type: string, enum: [number, category, boolean, member, set, unknown]}
         auc: {type: number, format: double, description: "of the bins' propensities, ordered by one half of the rows and measured on the other, both ways"}
+        ofOffer: {type: boolean, description: "it is the offer's id or category, or an attribute of the offer in most rows. The model chooses the offers, so its psi opens no alert; absent: false"}
         rankAuc: {type: number, format: double, description: "of a number's values: above 0.5 high values go with positive outcomes"}
         samples: {type: integer, format: int64, description: rows that have a value}
         missingRate: {type: number, format: double}

@@ -211,6 +211,7 @@ func TestTheChosenOfferIsNoDrift(t *testing.T) {
 		all := mixed(300)
 		for i := range all {
 			all[i].OfferID, all[i].CategoryID, all[i].ChannelID, all[i].ModelID, all[i].At = offer, offer, offer, m.ID, int64(at)
+			all[i].OfferAttributes = decision.Row{{Name: "theme", Kind: decision.Text, Text: offer}}
 		}
 		n.record(all...)
 	}

@@ -73,9 +73,9 @@ func (s *Spec) Misses(modelID string, o *decision.Outcome) bool {
 	return labels && s.Admits(modelID, &inTime)
 }
 
-// offerApart reports whether the learner takes the offer's attributes by themselves; the
+// OfferApart reports whether the learner takes the offer's attributes by themselves; the
 // others have them in the row, as in scoring.
-func (s *Spec) offerApart() bool { return s.Type == decision.ContextualBandit }
+func (s *Spec) OfferApart() bool { return s.Type == decision.ContextualBandit }
 
 // mergeOver merges over into row, whose memory it uses.
 func mergeOver(row, over decision.Row) decision.Row {

@@ -117,7 +117,7 @@ func (s *Spec) Example(modelID string, o *decision.Outcome, ex *Example, scratch
 		return false
 	}
 	row := o.Attributes
-	mix := len(o.OfferAttributes) > 0 && !s.offerApart()
+	mix := len(o.OfferAttributes) > 0 && !s.OfferApart()
 	if len(o.Context) > 0 || len(s.InteractionInputs) > 0 || mix || s.TakesOffer() {
 		*scratch = decision.AppendMerged((*scratch)[:0], o.Attributes, o.Context)
 		if mix {

@@ -14,7 +14,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/training"
-	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/monitor"
 )
@@ -165,7 +164,7 @@ func (s *Monitoring) measureDrift(ctx context.Context, mr *machine.Model) error 
 	drifts := []monitor.Drift{}
 	for i := range report.Predictors {
 		// The model chooses the offers: that they shift is its work, not a drift.
-		if p := &report.Predictors[i]; p.PSI != nil && p.Field != learn.FieldOfferID && p.Field != learn.FieldOfferCategory {
+		if p := &report.Predictors[i]; p.PSI != nil && !p.OfOffer {
 			drifts = append(drifts, monitor.Drift{Field: p.Field, Member: p.Member, PSI: *p.PSI})
 		}
 	}

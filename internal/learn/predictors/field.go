@@ -96,6 +96,7 @@ type field struct {
 	training, recent kinds
 	sample           encode.Sample  // of the training rows
 	values           encode.Counter // the same; members of sets, too
+	ofOffer          int            // rows in which the offer brought it, less the others
 
 	// Of the second.
 	kind    Kind

@@ -113,8 +113,14 @@ func (m *measurement) profile(ex *learn.Example) {
 			at.next = f
 		}
 		at = f
-		if f.used {
-			f.profile(values, p)
+		if !f.used {
+			continue
+		}
+		f.profile(values, p)
+		if !m.Spec.OfferApart() && ex.Offer.Get(f.name) != nil {
+			f.ofOffer++
+		} else {
+			f.ofOffer--
 		}
 	}
 }

@@ -41,6 +41,9 @@ type Predictor struct {
 	Member string  `json:"member,omitempty"` // when Kind is Member
 	Kind   Kind    `json:"kind"`
 	AUC    float64 `json:"auc"`
+	// OfOffer marks the offer's id and category, and a field that is an attribute of the
+	// offer in most rows. Their shares follow what the model chooses.
+	OfOffer bool `json:"ofOffer,omitempty"`
 	// RankAUC is for numbers: above 0.5 high values go with positive outcomes.
 	RankAUC     *float64 `json:"rankAuc,omitempty"`
 	Samples     int      `json:"samples"` // training rows that have a value

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/learn"
 )
 
 // report makes the report of the counts.
@@ -26,7 +27,9 @@ func (m *measurement) report() *Report {
 			from := len(r.Predictors)
 			r.Predictors = m.summarise(r.Predictors, f)
 			for i := range r.Predictors[from:] {
-				r.Predictors[from+i].Importance = importance[f.name]
+				p := &r.Predictors[from+i]
+				p.Importance = importance[f.name]
+				p.OfOffer = f.ofOffer > 0 || f.name == learn.FieldOfferID || f.name == learn.FieldOfferCategory
 			}
 		}
 	}

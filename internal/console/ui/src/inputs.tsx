@@ -23,14 +23,14 @@ export function Inputs({ path }: { path: string }) {
           <table>
             <thead><tr><th scope="col">Input</th><th scope="col" class="n">AUC alone</th><th scope="col" class="chart">Yes, by value; as wide as it is common</th><th scope="col" class="wide">Since training</th></tr></thead>
             <tbody>{d.predictors.slice(0, 12).map((p: any) => {
-              const id = p.field + (p.member ? ": " + p.member : "");
+              const id = p.field + (p.member ? ": " + p.member : ""), drifted = !p.ofOffer && p.psi > 0.25;
               return (
                 <Fragment>
                   <tr>
                     <th scope="row"><button type="button" class="link" aria-expanded={open === id} onClick={() => setOpen(open === id ? "" : id)}>{field(id)}</button></th>
                     <td class="n">{auc(p.auc)}</td>
                     <td class="chart"><Bins bins={p.bins} mean={d.positiveRate} total={d} /></td>
-                    <td class={"wide" + (p.psi > 0.25 ? " warning" : " quiet")}>{p.psi > 0.25 && <i aria-hidden="true">▲ </i>}{moved(p.psi)}</td>
+                    <td class={"wide" + (drifted ? " warning" : " quiet")}>{drifted && <i aria-hidden="true">▲ </i>}{p.ofOffer ? "follows its choice" : moved(p.psi)}</td>
                   </tr>
                   {open === id && <tr><td colSpan={4}><Values bins={p.bins} what={field(id)} /></td></tr>}
                 </Fragment>

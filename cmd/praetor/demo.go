@@ -8,10 +8,10 @@ import (
 )
 
 type demoCommand struct {
-	URL string `name:"url" placeholder:"http://127.0.0.1:8080" help:"Play against this engine; otherwise one is started for the demo and ends with it."`
+	URL string `name:"url" placeholder:"http://127.0.0.1:8080" help:"Play against this engine; otherwise one is started for the demo and ends with it. Use a tenant without real models: they would learn from the demo's outcomes."`
 	Key string `env:"PRAETOR_KEY" placeholder:"prk_…" help:"An editor's or admin's key, for --url (${env})."`
 
-	Shop bool `help:"Leave 28 days of a shop in the engine at --url, to look at in the console, and play nothing. A second time it changes nothing."`
+	Shop bool `help:"Leave 28 days of a shop in the engine at --url, to look at in the console, and play nothing. It needs an admin's key. A second time it changes nothing."`
 
 	Seed     uint64 `env:"PRAETOR_DEMO_SEED" default:"1" help:"Which market to play (${env})."`
 	Visitors int    `env:"PRAETOR_DEMO_VISITORS" default:"12000" help:"How many visitors arrive (${env})."`

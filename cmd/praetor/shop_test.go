@@ -13,6 +13,14 @@ import (
 func TestShop(t *testing.T) {
 	ctx := t.Context()
 	c, url, key := runningEngine(t)
+	// An editor may not promote. Half a shop would stay, and nobody could complete it.
+	editor, err := c.Keys.Create(ctx, api.NewKey{Name: "editor", Role: "editor"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := demo.Shop(ctx, url, editor.Secret); err == nil {
+		t.Error("an editor's key was not refused")
+	}
 	if err := demo.Shop(ctx, url, key); err != nil {
 		t.Fatal(err)
 	}

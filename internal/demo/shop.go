@@ -1,12 +1,12 @@
 package demo
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -36,25 +36,29 @@ const (
 	naiveBayes = "shop-bayes"
 )
 
-// Shop leaves the 28 days in the tenant of a key, an editor's or admin's with the right to
-// promote models. A tenant that has the shop, or a part of it, stays as it is.
+// Shop leaves the 28 days in the tenant of an admin's key. A tenant that has the shop,
+// or a part of it, stays as it is.
 func Shop(ctx context.Context, url, key string) error {
 	c, err := client.New(client.DefaultConfig(url, key))
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	var refused *client.Error
-	if _, err := c.Models.Get(ctx, oneForAll); err == nil {
-		return nil
-	} else if !errors.As(err, &refused) || refused.Status != http.StatusNotFound {
+	if _, err := c.Models.Get(ctx, oneForAll); !client.HasStatus(err, http.StatusNotFound) {
 		return err
+	}
+	me, err := c.Me(ctx)
+	if err != nil {
+		return err
+	}
+	if me.Role == decision.RoleEditor.String() { // it would be refused half-way; lower roles are at once
+		return errors.New("the demo's shop promotes models, so it needs an admin's key, got an editor's")
 	}
 	truth, err := simulator.New(simulator.DefaultConfig())
 	if err != nil {
 		return err
 	}
-	s := &shop{session: &session{client: c, url: url, key: key}, truth: truth, start: time.Now().UTC().AddDate(0, 0, -shopDays)}
+	s := &shop{session: &session{client: c}, truth: truth, start: time.Now().UTC().AddDate(0, 0, -shopDays)}
 	for _, step := range []func(context.Context) error{s.open, s.testOne, s.testTwo, s.leads, s.page, s.live} {
 		if err := step(ctx); err != nil {
 			return fmt.Errorf("the demo's shop: %w", err)
@@ -219,12 +223,10 @@ func (s *shop) answer(v *simulator.Visitor, o *simulator.Offer) string {
 
 // record sends outcomes, as many at a time as a request may have.
 func (s *shop) record(ctx context.Context, outcomes []api.Outcome) error {
-	for len(outcomes) > 0 {
-		n := min(len(outcomes), 1000)
-		if err := s.respond(ctx, outcomes[:n]); err != nil {
+	for some := range slices.Chunk(outcomes, maxItems) {
+		if err := s.respond(ctx, some); err != nil {
 			return err
 		}
-		outcomes = outcomes[n:]
 	}
 	return nil
 }
@@ -307,16 +309,14 @@ func signUps(e *api.Exposure) float64 {
 
 // ingestAll sends events, as many at a time as a request may have.
 func ingestAll[E any](events []E, send func([]E) (api.Ingested, error)) error {
-	for len(events) > 0 {
-		n := min(len(events), 500)
-		r, err := send(events[:n])
+	for some := range slices.Chunk(events, 500) {
+		r, err := send(some)
 		if err == nil && len(r.Rejected) > 0 {
-			err = fmt.Errorf("%d of %d events were refused, the first: %s", len(r.Rejected), n, r.Rejected[0].Message)
+			err = fmt.Errorf("%d of %d events were refused, the first: %s", len(r.Rejected), len(some), r.Rejected[0].Message)
 		}
 		if err != nil {
 			return err
 		}
-		events = events[n:]
 	}
 	return nil
 }
@@ -333,7 +333,7 @@ func (s *shop) live(ctx context.Context) error {
 			return err
 		}
 		o := offerOf(ranking.Scores[0].OfferID)
-		outcomes[i] = api.Outcome{DecisionID: ranking.DecisionID, Outcome: s.answer(&v, o), IdempotencyKey: cmp.Or(ranking.DecisionID, strconv.Itoa(i))}
+		outcomes[i] = api.Outcome{DecisionID: ranking.DecisionID, Outcome: s.answer(&v, o), IdempotencyKey: ranking.DecisionID}
 		return nil
 	})
 	if err != nil {

@@ -23,7 +23,7 @@ export function Model({ id }: { id: string }) {
     <div>
       <p class="back"><a href="#/models">Models</a></p>
       <Answer sub={<span>{role(m.registryStatus)} in “{m.family}”, {summary(m, monitoring.data)}</span>} actions={<Actions model={m} loses={!!loss} />}>{state(m, monitoring.data, loss)}</Answer>
-      {test && (loss || isOpen(test)) && <Tested test={test} />}
+      {test && (loss || isOpen(test)) && <section><Tested test={test} /></section>}
       {m.fault && <p class="problem">It could not apply entry {num(m.fault.index)} of the log: {m.fault.reason}. Restore a version or reset its learning to bring it back.</p>}
       {alerts.length > 0 && <ul class="needs">{alike(alerts).map(([a, ...more]) => (
         <li><Marked as={a.severity as Mark} /><div><strong class="text">{told([a, ...more])}</strong><p>Since {day(a.since)}. Good when {a.goodWhen}. {!due(a) && snoozed(a)}</p></div><span class="does"><Snooze alerts={[a, ...more]} /></span></li>

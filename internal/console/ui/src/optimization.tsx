@@ -25,7 +25,7 @@ export function Optimization({ id }: { id: string }) {
       {o.model_status === "failed" && model?.error && <p class="problem">Its last training failed: {model.error}</p>}
       <Panel title="Variants" note={o.summary && r && (!differ ? "no difference between them is shown" : best ? `${describe(best.variant)} is best` : context ? "none is surely best for all visitors" : "none is surely best")} of={results}>{(d) => <div>
         <Combinations of={o} variants={d.variants} numeric={numeric} best={best} />
-        {o.summary && !differ && <p class="quiet">One variant leads and gets more visitors even if all are equal. That is no reason to prefer it.</p>}
+        {o.summary && !differ && <p class="quiet">Chance may explain which variant leads. One leads, and gets more visitors, even if all are equal.</p>}
         {o.summary && context && <p class="quiet">It chooses by {context}, so each group of visitors may have its own winner. The table is of all groups together. {numeric ? "“Reward per visit”" : "“Rate”"} is of the visitors who got the variant; the range is what it expects if all got it.</p>}
         {o.summary && model?.trained_at && <p class="quiet">What it expects is from its last training, {ago(model.trained_at)}.{o.status === "live" && !trainsItself(o) && " It does not train by itself."}</p>}
       </div>}</Panel>

@@ -81,7 +81,7 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
           return (
             <tr>
               <th scope="row"><a href={`#/models/${v.modelId}`}>{name ?? variantName(v.variant)}</a> {name && <small>{v.modelId !== now && champion ? "champion of the test" : v.variant.startsWith("__") ? variantName(v.variant).toLowerCase() : v.modelId === now && "champion now"}</small>}</th>
-              <td class="n">{num(v.samples)}{v.open > 0 && <small> +{num(v.open)} open</small>}{v.excess > 0 && <small> +{num(v.excess)} left out</small>}</td>
+              <td class="n">{num(v.samples)}{v.open > 0 && <small> +{num(v.open)} open</small>}{v.excess > 0 && <small><br />+{num(v.excess)} left out</small>}</td>
               <td class="n strong">{v.samples ? pct(v.rate) : "–"}</td>
               <td class="chart">{v.samples > 0 && <Interval value={v.rate} lower={v.ciLower} upper={v.ciUpper} max={max} tone={trusted && a.conclusive && !champion ? (a.lower > 0 ? "more" : "less") : ""} />}<span class="sr">{pct(v.ciLower)} to {pct(v.ciUpper)}</span></td>
               <td class="n">{champion || !v.samples ? "" : a.lower <= -1 && a.upper >= 1 ? "–" : `${points(a.lower)} to ${points(a.upper)}`}</td>

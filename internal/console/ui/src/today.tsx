@@ -151,7 +151,7 @@ function Rows({ offers, order, max, mean }: { offers: Offers; order: string; max
           <td class="wide quiet">{o.categoryId}</td>
           <td class="n">{num(o.responses)}{o.impressions > o.responses && <small> of {num(o.impressions)} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
-          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={mean} tone={silent(o) ? "" : tone(o, offers, mean)} />}
+          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={mean} tone={silent(o) || falls.some((f) => same(f.offer, o)) ? "" : tone(o, offers, mean)} />}
             <span class="sr">{range(o, offers).map(pct).join(" to ")}</span></td>
           <td class="n wide">{moved(o, offers)}</td>
         </tr>
@@ -306,7 +306,7 @@ post() { curl -sS -H "Authorization: Bearer $PRAETOR_KEY" -H 'Content-Type: appl
 post /algorithm-models '{"key":"next-best-offer","name":"Next best offer","modelType":"contextual_bandit"}'
 post /algorithm-models/next-best-offer/score-offer-set '{"customerId":"C1","customerAttributes":{"segment":"student"},"offers":[{"id":"travel"},{"id":"cashback"}]}'
 post /respond '{"decisionId":"dec_…","outcome":"accept"}'`}</pre>
-      <p>Or look at a shop that is already running: <code>praetor demo --shop --url {url}</code>. Or <a href="#/play">play</a>.</p>
+      <p>Or, in a tenant without real models, look at a shop that is already running: <code>praetor demo --shop --url {url}</code>. Or <a href="#/play">play</a>.</p>
       {!!families.data?.length && <Needs />}
     </div>
   );

@@ -114,7 +114,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (r.countedSince && days(r.countedSince) < e.promoteAfterDays) return { answer: "Not decided yet", text: "The counts started again when the split was changed. Let it run.", decided: false };
   const end = ends(e), passed = e.startedAt ? days(e.startedAt) + 1 : 0;
   if (Date.now() < end) {
-    return { answer: `Not decided yet: day ${passed} of ${e.promoteAfterDays}`, text: `${early ? "Each variant needs 100 answers before it can be compared." : "Chance still explains the difference."} Let it run; this page says when you may stop.`, decided: false };
+    return { answer: `Not decided yet: day ${passed} of ${e.promoteAfterDays}`, text: `${early ? "Each variant needs 100 answers before it can be compared." : "Chance still explains the difference."} Let it run; the verdict says when you may stop.`, decided: false };
   }
   if (early) return { answer: "Too few answers, though its time is up", text: "Each variant needs 100 answers before it can be compared. Check that answers arrive.", decided: false };
   return { answer: "No difference shown, though its time is up", text: `After ${e.promoteAfterDays} days chance still explains the difference. Keep the champion, or let it run on.`, decided: false };

@@ -8,7 +8,7 @@ import (
 )
 
 type demoCommand struct {
-	URL string `name:"url" placeholder:"http://127.0.0.1:8080" help:"Play against this engine; otherwise one is started for the demo and ends with it. Use a tenant without real models: they would learn from the demo's outcomes."`
+	URL string `name:"url" placeholder:"http://127.0.0.1:8080" help:"Play against this engine; otherwise one is started for the demo and ends with it. A tenant with models of your own is refused: they would learn the demo's outcomes."`
 	Key string `env:"PRAETOR_KEY" placeholder:"prk_…" help:"An editor's or admin's key, for --url (${env})."`
 
 	Shop bool `help:"Leave 28 days of a shop in the engine at --url, to look at in the console, and play nothing. It needs an admin's key. A second time it changes nothing."`

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"io"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/api"
@@ -59,6 +61,9 @@ func TestShop(t *testing.T) {
 	if err != nil || again.Total.Responses != offers.Total.Responses {
 		t.Errorf("a second time: %d responses, %v, want %d as before", again.Total.Responses, err, offers.Total.Responses)
 	}
+	if err := demo.Run(ctx, demo.Options{URL: url, Key: key, Seed: 1, Visitors: 500, Out: io.Discard}); err != nil {
+		t.Errorf("the market next to the shop: %v", err)
+	}
 }
 
 // runningEngine starts an engine that ends with the test. The client has its admin's key.
@@ -78,4 +83,24 @@ func runningEngine(t *testing.T) (c *client.Client, url, key string) {
 	}
 	t.Cleanup(func() { c.Close() })
 	return c, url, key
+}
+
+// The demo's outcomes are made up, and many name no model: all models of the tenant would learn them.
+func TestTheDemoTeachesNoRealModel(t *testing.T) {
+	ctx := t.Context()
+	c, url, key := runningEngine(t)
+	if _, err := c.Models.Create(ctx, api.NewModel{Key: "real", Name: "Real", ModelType: "thompson_bandit"}); err != nil {
+		t.Fatal(err)
+	}
+	for name, err := range map[string]error{
+		"shop":   demo.Shop(ctx, url, key),
+		"market": demo.Run(ctx, demo.Options{URL: url, Key: key, Seed: 1, Visitors: 2000, Out: io.Discard}),
+	} {
+		if err == nil || !strings.Contains(err.Error(), `"real"`) || !strings.Contains(err.Error(), "praetor sandbox create") {
+			t.Errorf("%s: got %v, want a refusal that names the model and the way out", name, err)
+		}
+	}
+	if offers, err := c.Offers(ctx, client.OfferQuery{Days: 14}); err != nil || offers.Total.Responses != 0 {
+		t.Errorf("got %d responses, %v, want none", offers.Total.Responses, err)
+	}
 }

@@ -92,6 +92,11 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err := s.client.Ready(ctx); err != nil {
 		return fmt.Errorf("the engine at %s is not ready: %w", s.url, err)
 	}
+	if !s.owned {
+		if err := refuseRealModels(ctx, s.client); err != nil {
+			return err
+		}
+	}
 	if o.CSV != nil {
 		return s.playFile(ctx, *o.CSV)
 	}

@@ -86,13 +86,33 @@ func fileEntrants(category string) []*entrant {
 // family returns the name, and with it the family, of this run's model of a type.
 func (s *session) family(kind decision.ModelType) string { return "Demo: " + string(kind) + s.run }
 
+// The descriptions of the demo's models.
+const (
+	playedModel = "Made by praetor demo."
+	shopModel   = "Of the demo's shop."
+)
+
+// refuseRealModels returns an error if the tenant has a model that the demo did not make. Many of
+// the demo's outcomes name no model, and such an outcome teaches all.
+func refuseRealModels(ctx context.Context, c *client.Client) error {
+	for m, err := range c.Models.All(ctx) {
+		if err != nil {
+			return fmt.Errorf("listing the tenant's models: %w", err)
+		}
+		if m.Description != playedModel && m.Description != shopModel {
+			return fmt.Errorf("the tenant has the model %q, which would learn the demo's made-up outcomes; use the key of an empty tenant: praetor sandbox create prints one", m.Key)
+		}
+	}
+	return nil
+}
+
 // create creates the models.
 func (s *session) create(ctx context.Context, entrants []*entrant) error {
 	for _, e := range entrants {
 		e.spec.ModelType = string(e.kind)
 		e.spec.Key = "demo-" + e.spec.ModelType + s.run
 		e.spec.Name = s.family(e.kind)
-		e.spec.Description = "Made by praetor demo."
+		e.spec.Description = playedModel
 		m, err := s.client.Models.Create(ctx, e.spec, client.IdempotencyKey(rand.Text()))
 		if err != nil {
 			return fmt.Errorf("creating the %s model: %w", e.title, err)

@@ -63,6 +63,7 @@ func newFake(t *testing.T) (*fakeEngine, *httptest.Server) {
 	mux := http.NewServeMux()
 	const models = "/api/v1/algorithm-models"
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { reply(w, 200, object{"status": "ready"}) })
+	mux.HandleFunc("GET "+models, f.list)
 	mux.HandleFunc("POST "+models, f.create)
 	mux.HandleFunc("GET "+models+"/{id}", f.get)
 	mux.HandleFunc("POST "+models+"/{id}/train", f.train)
@@ -87,6 +88,14 @@ func newFake(t *testing.T) (*fakeEngine, *httptest.Server) {
 	}))
 	t.Cleanup(server.Close)
 	return f, server
+}
+
+func (f *fakeEngine) list(w http.ResponseWriter, _ *http.Request) {
+	data := []object{}
+	for _, m := range f.models {
+		data = append(data, object{"id": m.id, "key": m.spec.Key, "description": m.spec.Description})
+	}
+	reply(w, 200, object{"data": data})
 }
 
 func reply(w http.ResponseWriter, status int, body any) {

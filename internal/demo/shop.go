@@ -54,6 +54,9 @@ func Shop(ctx context.Context, url, key string) error {
 	if me.Role == decision.RoleEditor.String() { // it would be refused half-way; lower roles are at once
 		return errors.New("the demo's shop promotes models, so it needs an admin's key, got an editor's")
 	}
+	if err := refuseRealModels(ctx, c); err != nil {
+		return err
+	}
 	truth, err := simulator.New(simulator.DefaultConfig())
 	if err != nil {
 		return err
@@ -80,7 +83,7 @@ func (s *shop) at(visitor int) time.Time {
 
 func (s *shop) model(ctx context.Context, key, name, family string, kind decision.ModelType, config any) error {
 	_, err := s.client.Models.Create(ctx, api.NewModel{
-		Key: key, Name: name, ModelType: string(kind), Family: family, Config: config, Description: "Of the demo's shop.",
+		Key: key, Name: name, ModelType: string(kind), Family: family, Config: config, Description: shopModel,
 	}, client.IdempotencyKey(rand.Text()))
 	return err
 }

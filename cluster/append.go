@@ -23,7 +23,7 @@ func (l theLog) Append(entry []byte, finished commit.Finish) {
 	start := time.Now()
 	l.node.append(entry, func(index uint64, results []any, err error) {
 		if err == nil {
-			l.node.commits.add(time.Since(start))
+			l.node.commits.Add(time.Since(start))
 		}
 		finished(index, results, err)
 	})

@@ -38,15 +38,15 @@ type Node struct {
 
 	unconfirmed   *commit.Unconfirmed
 	marks         readMarks
-	logWrites     durations     // appends to the log, with their fsync
-	commits       durations     // from sending an entry until its effects are visible
-	leaders       changes       // of the known leader
-	leaderChanges atomic.Uint64 // leaders that this node has seen come
-	forwarded     atomic.Int64  // bytes of other nodes' entries that Raft has
-	stalls        atomic.Int32  // reasons to be muted: calls of the log store that hang, a full disk
-	hung          atomic.Bool   // the node failed because of one
-	stuck         atomic.Uint64 // an entry of this leader that no majority stores; 0: none
-	full          struct {      // the disk with the log
+	logWrites     commit.Histogram // appends to the log, with their fsync
+	commits       commit.Histogram // from sending an entry until its effects are visible
+	leaders       changes          // of the known leader
+	leaderChanges atomic.Uint64    // leaders that this node has seen come
+	forwarded     atomic.Int64     // bytes of other nodes' entries that Raft has
+	stalls        atomic.Int32     // reasons to be muted: calls of the log store that hang, a full disk
+	hung          atomic.Bool      // the node failed because of one
+	stuck         atomic.Uint64    // an entry of this leader that no majority stores; 0: none
+	full          struct {         // the disk with the log
 		is    atomic.Bool
 		muted atomic.Bool   // and this node was muted, as a leader
 		ahead atomic.Uint64 // the index that a majority has applied without this node; 0: none goes on

@@ -29,7 +29,7 @@ func (n *Node) openStores() (datadir.Start, error) {
 	n.onClose(d.Close)
 	n.dir = d
 	n.openWitness()
-	d.Log.OnWrite = n.logWrites.add
+	d.Log.OnWrite = n.logWrites.Add
 	return d.Start, n.cfg.checkPeers(&d.Start, n.log)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/praetor-engine/praetor/cluster/commit"
 	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/cluster/logstore"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -51,14 +52,14 @@ type Status struct {
 	// time that does not count for lifetimes.
 	ClockSteps time.Duration `metric:"clock_steps_seconds" help:"How far the log's time has followed steps of the clocks, downtime among them: it does not count for what is stored for a time."`
 
-	LeaderChanges uint64    `metric:"leader_changes_total" help:"Leaders that this node has seen come since its start."`
-	LogWrites     Durations // appends to the log of this node, with their fsync
-	Commits       Durations // entries that this node proposed, until their effects were visible here
-	SnapshotTime  time.Time `metric:"snapshot_timestamp_seconds" help:"When the newest snapshot on this node was taken, Unix time; 0: there is none."`
-	SnapshotBytes int64     `metric:"snapshot_bytes" help:"Size of the newest snapshot on this node, in bytes."`
-	LogRewritten  time.Time `metric:"log_rewritten_timestamp_seconds" help:"When this node last rewrote its log for --log-retention, or first started with it, Unix time; 0: there is no limit."`
-	DiskBytes     uint64    `metric:"disk_bytes" help:"Size of the disk with the data directory, in bytes."`
-	DiskFree      uint64    `metric:"disk_free_bytes" help:"Free bytes of the disk with the data directory."`
+	LeaderChanges uint64           `metric:"leader_changes_total" help:"Leaders that this node has seen come since its start."`
+	LogWrites     commit.Durations // appends to the log of this node, with their fsync
+	Commits       commit.Durations // entries that this node proposed, until their effects were visible here
+	SnapshotTime  time.Time        `metric:"snapshot_timestamp_seconds" help:"When the newest snapshot on this node was taken, Unix time; 0: there is none."`
+	SnapshotBytes int64            `metric:"snapshot_bytes" help:"Size of the newest snapshot on this node, in bytes."`
+	LogRewritten  time.Time        `metric:"log_rewritten_timestamp_seconds" help:"When this node last rewrote its log for --log-retention, or first started with it, Unix time; 0: there is no limit."`
+	DiskBytes     uint64           `metric:"disk_bytes" help:"Size of the disk with the data directory, in bytes."`
+	DiskFree      uint64           `metric:"disk_free_bytes" help:"Free bytes of the disk with the data directory."`
 }
 
 var roles = map[raft.RaftState]string{
@@ -75,7 +76,7 @@ func (n *Node) Status() Status {
 		HighWater: n.dir.HighWater.Index(), LastContact: -1,
 		DiskFull:  n.full.is.Load(),
 		ClockSkew: millis(n.clock.skew.Load()), ClockSteps: millis(n.fsm.steps.Load()),
-		LeaderChanges: n.leaderChanges.Load(), LogWrites: n.logWrites.read(), Commits: n.commits.read(),
+		LeaderChanges: n.leaderChanges.Load(), LogWrites: n.logWrites.Read(), Commits: n.commits.Read(),
 	}
 	for _, m := range n.raft.GetConfiguration().Configuration().Servers {
 		s.Members = append(s.Members, Member{

@@ -1,4 +1,4 @@
-package cluster
+package commit
 
 import (
 	"sync/atomic"
@@ -11,13 +11,14 @@ var durationBounds = [...]time.Duration{
 	64 * time.Millisecond, 256 * time.Millisecond, time.Second, 4 * time.Second,
 }
 
-// durations counts how long something took, as a histogram of Prometheus does.
-type durations struct {
+// Histogram counts how long a step of a proposal took, as a histogram of Prometheus does.
+type Histogram struct {
 	buckets [len(durationBounds) + 1]atomic.Uint64
 	sum     atomic.Int64 // nanoseconds
 }
 
-func (d *durations) add(t time.Duration) {
+// Add counts one duration.
+func (d *Histogram) Add(t time.Duration) {
 	i := 0
 	for i < len(durationBounds) && t > durationBounds[i] {
 		i++
@@ -33,7 +34,8 @@ type Durations struct {
 	Within map[time.Duration]uint64 // how many took at most so long
 }
 
-func (d *durations) read() Durations {
+// Read returns the counts so far.
+func (d *Histogram) Read() Durations {
 	r := Durations{Sum: time.Duration(d.sum.Load()), Within: make(map[time.Duration]uint64, len(durationBounds))}
 	for i := range d.buckets {
 		r.Count += d.buckets[i].Load()

@@ -265,6 +265,9 @@ func (n *Node) appendTimed(entry []byte, term uint64, timeout time.Duration) (ra
 	if n.clock.term.Load() != term {
 		return nil, logentry.Retry(nil, "node %s has just been elected and compares clocks; try again", n.cfg.NodeID)
 	}
+	if err := n.checkClaim(); err != nil { // here, as a proposal may have waited since before the claim
+		return nil, err
+	}
 	logentry.StampTime(entry, n.clock.base.Load()+n.clock.monotonic())
 	return n.raft.Apply(entry, timeout), nil
 }

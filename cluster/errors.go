@@ -10,10 +10,11 @@ import (
 
 // Reasons refine KindUnavailable for the API.
 const (
-	ReasonOverloaded = logentry.ReasonOverloaded
-	ReasonNotLeader  = logentry.ReasonNotLeader
-	ReasonDiskFull   = logentry.ReasonDiskFull
-	ReasonLevel      = logentry.ReasonLevel
+	ReasonOverloaded   = logentry.ReasonOverloaded
+	ReasonNotLeader    = logentry.ReasonNotLeader
+	ReasonDiskFull     = logentry.ReasonDiskFull
+	ReasonLevel        = logentry.ReasonLevel
+	ReasonOtherCluster = logentry.ReasonOtherCluster
 )
 
 // MaxCommandBytes is the size of the largest command that can be proposed.

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/praetor-engine/praetor/cluster/datadir"
+	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/cluster/members"
 	"github.com/praetor-engine/praetor/cluster/nodeport"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -153,6 +154,29 @@ func (n *Node) askFounders(ctx context.Context, cluster members.ClusterID) (runn
 		}
 	}
 	return running, taken, missing
+}
+
+// claim returns the last call of a node that has this one as a member of another cluster, or nil.
+func (n *Node) claim() *nodeport.Claim {
+	if n.net == nil {
+		return nil
+	}
+	return n.net.Port.Claim()
+}
+
+// checkClaim keeps a cluster empty that lost disks have probably founded. A cluster with data is
+// never stopped; only commands give the log a time. The node must have caught up, or its state
+// only seems empty.
+func (n *Node) checkClaim() error {
+	if n.fsm.at.Load() != 0 {
+		return nil
+	}
+	c := n.claim()
+	if c == nil {
+		return nil
+	}
+	return logentry.Unavailable(ReasonOtherCluster, nil, "node %[1]s began a new, empty cluster, but node %[2]s has it as a member of another cluster (%[3]s). "+
+		"If %[1]s lost its disk, stop it, empty its data directory, and start it with --join. If you want the new cluster, stop %[2]s and restart %[1]s", n.cfg.NodeID, c.From, c.Cluster)
 }
 
 // waitFor records why this node is not a member yet, and logs it when it changes.

@@ -48,6 +48,7 @@ type Status struct {
 	// or on a node alone of the log's time.
 	ClockSkew time.Duration `metric:"clock_skew_seconds" help:"How far the clock of this node is ahead of most nodes' clocks, on a node alone of the log's time; below 0: behind."`
 	DiskFull  bool          `metric:"disk_full" help:"1 while the disk with the log is full: the node takes no writes."`
+	Claimed   bool          `metric:"other_cluster" help:"1 while a node calls this one as a member of another cluster, or this node refuses writes after such a call."`
 	// ClockSteps is how far the log's time has followed steps of the clocks, in sum:
 	// time that does not count for lifetimes.
 	ClockSteps time.Duration `metric:"clock_steps_seconds" help:"How far the log's time has followed steps of the clocks, downtime among them: it does not count for what is stored for a time."`
@@ -104,6 +105,7 @@ func (n *Node) Status() Status {
 	if c := n.dir.Owner.Cluster(); c.Known() {
 		s.Cluster = hex.EncodeToString(c[:])
 	}
+	s.Claimed = n.claim().Recent() || n.caughtUp.Load() && n.checkClaim() != nil
 	s.Pending, s.Entries, s.Commands = n.queue.Status()
 	return s
 }
@@ -151,7 +153,7 @@ func (n *Node) Ready() error {
 // Serving returns nil when reads can come from this node: it has not failed, and
 // since its start it has caught up with what was committed when it first heard of
 // a leader. It stays so when the leader is lost, but not when a majority goes on while its disk
-// is full. The error says what is missing.
+// is full, nor in an empty cluster that is claimed (checkClaim). The error says what is missing.
 func (n *Node) Serving() error {
 	if err := n.Err(); err != nil {
 		return &decision.Error{Kind: decision.KindUnavailable, Op: "cluster.Serving", Msg: "the node has stopped: " + err.Error(), Err: err}
@@ -160,7 +162,7 @@ func (n *Node) Serving() error {
 		return logentry.Unavailable(ReasonDiskFull, nil, "the others went on while its disk was full: it has applied index %d of %d, and catches up when there is room", n.AppliedIndex(), n.full.ahead.Load())
 	}
 	if n.caughtUp.Load() {
-		return nil
+		return n.checkClaim()
 	}
 	target := n.target()
 	if target == 0 {
@@ -173,7 +175,7 @@ func (n *Node) Serving() error {
 		return decision.Errorf(decision.KindUnavailable, "the log does not have the identity of this node's data yet")
 	}
 	n.caughtUp.Store(true)
-	return nil
+	return n.checkClaim()
 }
 
 // recorded says that the log has this node's incarnation, if there are other members. If the

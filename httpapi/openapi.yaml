@@ -4620,6 +4620,7 @@ components:
         `not_leader`, no leader is known or it has just changed;
         `overloaded`, too many writes wait for the log;
         `disk_full`, the node's disk is full;
+        `other_cluster`, the node began an empty cluster, and another cluster has it as a member;
         `level`, a node's build is too old for this write;
         `tenant_moves`, the tenant is moving to another cluster;
         `memory_full`, the node's memory runs short;

@@ -21,6 +21,8 @@ const (
 	ReasonNotLeader  = "not_leader" // another node leads, or none is known
 	ReasonDiskFull   = "disk_full"  // of this node
 	ReasonLevel      = "level"      // a node's build is too old for the command
+
+	ReasonOtherCluster = "other_cluster" // this cluster is empty, and another one has this node as a member
 )
 
 // Unavailable is the error of an entry that certainly never entered the log.

@@ -42,3 +42,6 @@ func (p *places) note(id, address string) {
 	defer p.mu.Unlock()
 	p.found[id] = address
 }
+
+// isConfigured says whether a node is one of the configured peers.
+func (p *places) isConfigured(id string) bool { return p.configured[id] != "" }

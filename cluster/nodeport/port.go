@@ -63,6 +63,7 @@ type Port struct {
 	muted     atomic.Bool                                            // no new connections to others
 	places    *places                                                // other addresses of nodes than those in the log
 	own       atomic.Int64                                           // connections that came with this node's own id
+	claim     atomic.Pointer[Claim]                                  // see noteClaim
 
 	raft chan net.Conn
 	stop chan struct{}
@@ -265,6 +266,9 @@ func (p *Port) judge(h Hello, version byte, secured *tls.Conn, proven *exchange)
 		return wrongKind
 	case h.to != "" && h.to != p.self.ID, h.From == p.self.ID, h.From == "":
 		return wrongNode
+	}
+	p.noteClaim(h, secured)
+	switch {
 	case mine.Known() && h.Cluster.Known() && mine != h.Cluster:
 		return wrongCluster
 	case secured != nil && !namesNode(secured.ConnectionState(), h.From):

@@ -35,6 +35,13 @@ groups:
           summary: "Node {{ $labels.instance }} takes no traffic"
           runbook: docs/runbook.md#praetornodenotready
 
+      - alert: PraetorTwoClusters
+        expr: praetor_other_cluster == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "A node has {{ $labels.instance }} as a member of another cluster"
+          runbook: docs/runbook.md#praetortwoclusters
+
       - alert: PraetorLeaderChangesOften
         expr: max by (job) (increase(praetor_leader_changes_total[15m])) > 4
         labels: {severity: warning}

@@ -35,6 +35,7 @@ func isZero(v float64, _ client.NodeMetrics) bool { return v == 0 }
 var symptoms = []symptom{
 	{"praetor_leader_known", isZero, Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", "ask another node too: this one may be cut off alone. Bring back the nodes that are down, or the network between their node ports; only when the disks of most voters are lost for good: praetor cluster recover"}},
 	{"praetor_ready", isZero, Ailment{"praetornodenotready", "the node takes no traffic", "GET /readyz says why"}},
+	{"praetor_other_cluster", above(0), Ailment{"two-clusters", "a node has this one as a member of another cluster", "the node's log says which; find out which nodes have your data, and stop the others"}},
 	{"praetor_replica_diverged", above(0), Ailment{"praetorreplicadiverged", "the node's state differs from that of most nodes", "replace the node"}},
 	{"praetor_disk_full", above(0), Ailment{"praetordiskfull", "the disk is full: no writes", "make room; the node goes on by itself"}},
 	{"praetor_disk_free_bytes", func(v float64, m client.NodeMetrics) bool { return v < 0.15*m["praetor_disk_bytes"] }, Ailment{"praetordiskfull", "less than 15 % of the disk is free", "make room before a tenth is left: writes stop there"}},
@@ -103,7 +104,7 @@ func appendExpiry(found []Ailment, which string, ends time.Time) []Ailment {
 var problems = []struct{ words, runbook, do string }{
 	{" is before ", "praetorclockwrong", "its certificate is not valid yet: check the clock of the node that you asked, and of the machine that made the certificate"},
 	{"certificate", "renew-certificates", "check the certificates of both nodes, and their CA"},
-	{"belongs to another cluster", "two-clusters", "find out which nodes have your data, and stop the others"},
+	{"another cluster", "two-clusters", "find out which nodes have your data, and stop the others"},
 	{"with other data", "replace-a-node", "start it with its own data directory, or replace the node"},
 	{"it does not answer", "praetornodedown", "look at its log and start it; if it runs, check the network to its node port"},
 	{"disk is full", "praetordiskfull", "make room; the node goes on by itself"},

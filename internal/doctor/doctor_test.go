@@ -39,6 +39,7 @@ func TestEachProblemOfAMemberHasItsHeading(t *testing.T) {
 		"it does not answer: certificate …: current time 23:00 is after 22:50":  "renew-certificates",
 		"it does not answer: it belongs to another cluster":                     "two-clusters",
 		"it does not answer: " + members.OtherData.String():                     "replace-a-node",
+		"… but node n2 has it as a member of another cluster":                   "two-clusters",
 		"the disk is full: no writes until there is room":                       "praetordiskfull",
 		"the disk with the log has not answered for 10s":                        "praetorlogslow",
 		"no leader is known": "praetornoleader",
@@ -77,6 +78,7 @@ func TestDoctorMissesTheFirstBackup(t *testing.T) {
 
 func TestDoctorSeesTenantsThatCannotWrite(t *testing.T) {
 	for metric, want := range map[string]string{
+		"praetor_other_cluster":                "two-clusters",
 		"praetor_tenants_moving":               "finish-a-move",
 		"praetor_tenant_memory_refusals_total": "praetortenantmemory",
 	} {

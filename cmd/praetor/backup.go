@@ -69,8 +69,8 @@ func (c *saveCommand) Run(ctx context.Context, env *environment) error {
 	if stale {
 		return fmt.Errorf("the backup is whole, in %s, but it may lack acknowledged writes: it ends at log index %d, and its node knows no leader. If another node does, save a backup there", c.File, index)
 	}
-	fmt.Fprintf(env.out, "%s: everything up to log index %d, %d bytes, every file as written\n", c.File, index, m.Size())
-	return nil
+	saved := map[string]any{"file": c.File, "index": index, "bytes": m.Size()}
+	return c.print(env, saved, "%s: everything up to log index %d, %d bytes, every file as written\n", c.File, index, m.Size())
 }
 
 // receiveBackup writes a backup to f, which it closes, and reads it again to check

@@ -94,6 +94,9 @@ func TestSaveInspectVerify(t *testing.T) {
 	if out, code := praetor("snapshot", "save", "--url", engine.URL, file); code == 0 {
 		t.Errorf("save over a backup: got %s, want it refused", out)
 	}
+	if out, code := praetor("snapshot", "save", "--json", "--url", engine.URL, filepath.Join(t.TempDir(), "b")); code != 0 || !strings.Contains(out, `"bytes": `) {
+		t.Errorf("save --json: got exit code %d, %s", code, out)
+	}
 	backup = backup[:len(backup)-3]
 	if out, code := praetor("snapshot", "save", "--url", engine.URL, filepath.Join(dir, "cut.backup")); code == 0 {
 		t.Errorf("save of a half: got %s, want an error", out)

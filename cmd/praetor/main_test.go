@@ -221,6 +221,7 @@ func TestCommands(t *testing.T) {
 		want  []string // parts of the output
 	}{
 		{"tenants create Acme", []string{"POST /api/v1/tenants " + operatorKey}, []string{"created tenant acme", "praetor keys create admin --role admin --tenant acme"}},
+		{"tenants map b --tenant acme --json", []string{"GET /api/v1/api-keys " + operatorKey + "acme"}, []string{`"prk_acme_K": "b"`, `"prk_ab": "b"`}},
 		{"tenants map b --tenant acme", []string{"GET /api/v1/api-keys " + operatorKey + "acme"}, []string{"prk_acme_K b\nprk_ab b\n"}},
 		{"tenants list", []string{"GET /api/v1/tenants " + operatorKey}, []string{"ID    NAME       CREATED", "MEMORY  PLACE", "acme  Acme Bank  2026-01-20 10:00"}},
 		{"tenants delete acme --yes", []string{"DELETE /api/v1/tenants/acme " + operatorKey}, []string{"deleted tenant acme"}},
@@ -341,6 +342,7 @@ func TestCommands(t *testing.T) {
 			[]string{"POST /api/v2/warehouse/connections " + tenantKey, "POST /api/v2/warehouse/connections/c1/test " + tenantKey}, []string{"it works, in 12ms"},
 		},
 		{"warehouse test", []string{"GET /api/v2/warehouse/connections " + tenantKey, "POST /api/v2/warehouse/connections/c1/test " + tenantKey}, []string{"it works, in 12ms"}},
+		{"warehouse test --json", []string{"GET /api/v2/warehouse/connections " + tenantKey, "POST /api/v2/warehouse/connections/c1/test " + tenantKey}, []string{`"duration_ms": 12`}},
 		{"warehouse disconnect", []string{"GET /api/v2/warehouse/connections " + tenantKey, "DELETE /api/v2/warehouse/connections/c1 " + tenantKey}, []string{"deleted connection c1 (postgres)"}},
 		{"warehouse metrics list", []string{"GET /api/v2/warehouse/metrics " + tenantKey}, []string{"m1  signup  reward  all           2026-04-22 10:00"}},
 		{
@@ -638,5 +640,16 @@ func TestDeletionsPrintJSON(t *testing.T) {
 		if code, out, errs := command(t, line+" --json --key prk_test --url "+engine.URL); code != exitOK || !json.Valid([]byte(out)) {
 			t.Errorf("%s: got exit code %d, %s%s, want JSON", line, code, out, errs)
 		}
+	}
+}
+
+func TestAFailedWarehouseTestPrintsJSONAndFails(t *testing.T) {
+	clearEnvironment(t)
+	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"connections":[{"id":"x"}],"ok":false,"error":{"code":"c","message":"refused"}}`)
+	}))
+	defer engine.Close()
+	if code, out, errs := command(t, "warehouse test --json --key prk_test --url "+engine.URL); code == exitOK || !json.Valid([]byte(out)) || !strings.Contains(errs, "refused") {
+		t.Errorf("got exit code %d, %s%s, want JSON and a failure", code, out, errs)
 	}
 }

@@ -59,16 +59,19 @@ func (c *tenantsMap) Run(ctx limited, env *environment, engine *client.Client) e
 			c.Tenant = append(c.Tenant, t.ID)
 		}
 	}
+	cells := map[string]string{}
+	var lines strings.Builder
 	for _, id := range c.Tenant {
 		all, err := c.keysBegin(ctx, id)
 		if err != nil {
 			return err
 		}
 		for _, beginning := range all {
-			fmt.Fprintln(env.out, beginning, c.Cell)
+			cells[beginning] = c.Cell
+			fmt.Fprintln(&lines, beginning, c.Cell)
 		}
 	}
-	return nil
+	return c.print(env, cells, "%s", &lines)
 }
 
 // keysBegin returns what the keys of a tenant begin with, and those of no other.

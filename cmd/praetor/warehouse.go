@@ -95,20 +95,20 @@ func (c *warehouseConnect) Run(ctx context.Context, env *environment) error {
 	if err := printConnection(env.out, &n); err != nil {
 		return err
 	}
-	return try(ctx, engine, env.out, n.ID)
+	return c.try(ctx, env, engine, n.ID)
 }
 
 // try tries a connection; that it does not work is an error.
-func try(ctx context.Context, engine *client.Client, w io.Writer, id string) error {
+func (t *target) try(ctx context.Context, env *environment, engine *client.Client, id string) error {
 	tested, err := engine.Warehouse.TestConnection(ctx, id)
 	if err != nil {
 		return err
 	}
 	if !tested.OK && tested.Error != nil {
-		return fmt.Errorf("the connection does not work: %s (%s)", tested.Error.Message, cmp.Or(tested.Error.Reason, tested.Error.Code))
+		failed := fmt.Errorf("the connection does not work: %s (%s)", tested.Error.Message, cmp.Or(tested.Error.Reason, tested.Error.Code))
+		return errors.Join(failed, t.print(env, tested, ""))
 	}
-	_, err = fmt.Fprintf(w, "it works, in %s\n", time.Duration(tested.DurationMS)*time.Millisecond)
-	return err
+	return t.print(env, tested, "it works, in %s\n", time.Duration(tested.DurationMS)*time.Millisecond)
 }
 
 type warehouseTest struct {
@@ -120,7 +120,7 @@ func (c *warehouseTest) Run(ctx limited, env *environment, engine *client.Client
 	if err != nil {
 		return err
 	}
-	return try(ctx, engine, env.out, n.ID)
+	return c.try(ctx, env, engine, n.ID)
 }
 
 type warehouseDisconnect struct {

@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
+	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -244,5 +247,28 @@ func TestStorageFailureIsFinal(t *testing.T) {
 	}
 	if _, ok := summary(s, 1, "c1", "loan"); !ok {
 		t.Error("Summary() = nothing: scores must go on")
+	}
+}
+
+// A disk that is full, or fills up at any write of the start, ends it with an error.
+func TestOpenOnAFullDisk(t *testing.T) {
+	for room := int64(0); ; room++ {
+		var writes atomic.Int64
+		s, err := Open("/data", crashOptions(errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if (op.Kind == errorfs.OpFileWrite || op.Kind == errorfs.OpCreate) && writes.Add(1) > room {
+				return syscall.ENOSPC
+			}
+			return nil
+		}))))
+		if err == nil {
+			writes.Store(math.MinInt64)
+			if err := s.Close(); err != nil || room == 0 {
+				t.Errorf("got %v with room for %d writes", err, room)
+			}
+			return
+		}
+		if !strings.Contains(err.Error(), syscall.ENOSPC.Error()) {
+			t.Fatalf("room for %d writes: got %v, want the cause", room, err)
+		}
 	}
 }

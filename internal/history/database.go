@@ -28,7 +28,7 @@ func (s *Store) openDatabase(im *image, checkpoint string) error {
 		err = linkCheckpoint(fs, checkpoint, im.dir)
 	}
 	if err == nil {
-		im.db, err = pebble.Open(im.dir, s.databaseOptions(checkpoint != ""))
+		im.db, err = openPebble(im.dir, s.databaseOptions(checkpoint != ""))
 	}
 	if err != nil {
 		return errors.Join(err, fs.RemoveAll(im.dir))
@@ -36,7 +36,7 @@ func (s *Store) openDatabase(im *image, checkpoint string) error {
 	customers := fs.PathJoin(im.dir, customersDir)
 	im.disk = summaries.NewDisk(summaries.DiskOptions{
 		Customers: s.opts.CustomersInMemory, Fail: s.fail, Failed: s.failed,
-		Open: func() (*pebble.DB, error) { return pebble.Open(customers, s.customerOptions()) },
+		Open: func() (*pebble.DB, error) { return openPebble(customers, s.customerOptions()) },
 	})
 	if _, err := fs.Stat(customers); err == nil {
 		if err := im.disk.Open(); err != nil {
@@ -47,6 +47,23 @@ func (s *Store) openDatabase(im *image, checkpoint string) error {
 	im.index.store, im.index.db = s, im.db
 	return nil
 }
+
+// openPebble opens a database. Pebble calls Fatalf when it cannot write its first files, as on a
+// full disk. Nothing uses the database yet, so that is an ordinary error.
+func openPebble(dir string, opts *pebble.Options) (db *pebble.DB, err error) {
+	defer func() {
+		p := recover()
+		if f, ok := p.(fatal); ok {
+			err = errors.Unwrap(f.error) // the cause, without the words of Store.fail
+		} else if p != nil {
+			panic(p)
+		}
+	}()
+	return pebble.Open(dir, opts)
+}
+
+// fatal is the panic of Fatalf.
+type fatal struct{ error }
 
 // customersDir is the database of the customers who are not in memory, in the directory of the
 // database of the rest.
@@ -153,5 +170,5 @@ func (l databaseLogger) Errorf(format string, args ...any) {
 // Fatalf must not return: the database's memory no longer agrees with its files.
 // The process ends, and its next start begins from a snapshot and the log.
 func (l databaseLogger) Fatalf(format string, args ...any) {
-	panic(l.store.fail(fmt.Errorf(format, args...)))
+	panic(fatal{l.store.fail(fmt.Errorf(format, args...))})
 }

@@ -6,10 +6,12 @@ import (
 
 // ClusterStatus is the cluster as its members describe themselves.
 type ClusterStatus struct {
-	Leader       string       `json:"leader"`
-	Term         uint64       `json:"term"`
-	AppliedIndex uint64       `json:"appliedIndex"`
-	Nodes        []NodeStatus `json:"nodes"`
+	Leader       string `json:"leader"`
+	Term         uint64 `json:"term"`
+	AppliedIndex uint64 `json:"appliedIndex"`
+	// LogLevel is the lowest level that a build needs to start with the cluster's data.
+	LogLevel uint8        `json:"logLevel"`
+	Nodes    []NodeStatus `json:"nodes"`
 }
 
 // NodeStatus is one member.
@@ -23,13 +25,21 @@ type NodeStatus struct {
 	Healthy       bool    `json:"healthy"`
 	Problem       string  `json:"problem,omitempty"` // why it is not healthy
 	Version       string  `json:"version,omitempty"` // of its build
+	Level         uint8   `json:"level,omitempty"`   // of its build
 	NodeDetail
 }
 
-// NodeDetail is what a node says of itself that the engine does not know.
+// NodeDetail is what a node says of itself that the log does not know.
 type NodeDetail struct {
 	Certificates []Certificate `json:"certificates,omitempty"`
 	Load         *Load         `json:"load,omitempty"`
+	// UnusableCertificates counts those whose files cannot be used.
+	UnusableCertificates int `json:"unusableCertificates,omitempty"`
+	// ClockSkewMs is how far its clock is ahead of most voters' clocks; below 0: behind.
+	ClockSkewMs int64 `json:"clockSkewMs,omitempty"`
+	// RollbackUntil is when the leader raises the log's level to that of its build. Only the
+	// leader has it, while the rollback window runs.
+	RollbackUntil time.Time `json:"rollbackUntil,omitzero"`
 }
 
 // Load is how busy a node was lately, and what room it has.

@@ -14,6 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/app"
+	"github.com/praetor-engine/praetor/internal/doctor"
 )
 
 type clusterCommands struct {
@@ -48,20 +49,45 @@ func printCluster(env *environment, s *api.ClusterStatus) error {
 				state += fmt.Sprintf("; certificate for %s expires %s", c.Of, c.Expires.Format(time.DateOnly))
 			}
 		}
+		for _, a := range doctor.OfMember(&n) {
+			state += "; " + a.What
+		}
+		build := n.Version
+		if n.Level > 0 {
+			build += fmt.Sprintf(" (level %d)", n.Level)
+		}
 		if n.AppliedIndex != nil {
 			applied = strconv.FormatUint(*n.AppliedIndex, 10)
 		}
 		if n.LastContactMs != nil && *n.LastContactMs >= 0 {
 			contact = (time.Duration(*n.LastContactMs) * time.Millisecond).String()
 		}
-		rows[i] = []string{n.ID, n.Address, n.Role, applied, contact, n.Version, state}
+		rows[i] = []string{n.ID, n.Address, n.Role, applied, contact, build, state}
 	}
 	leader := s.Leader
 	if leader == "" {
 		leader = "nobody"
 	}
-	fmt.Fprintf(env.out, "term %d, led by %s\n\n", s.Term, leader)
+	fmt.Fprintf(env.out, "term %d, led by %s\n%s\n", s.Term, leader, rollbackLine(s))
 	return printTable(env.out, []string{"NODE", "ADDRESS", "ROLE", "APPLIED", "HEARD THE LEADER", "BUILD", "STATE"}, rows)
+}
+
+// rollbackLine says which builds can take over, and for how long.
+func rollbackLine(s *api.ClusterStatus) string {
+	if s.LogLevel == 0 { // an older build answered, or a node without data
+		return ""
+	}
+	text := "a build of a lower level cannot start with this data"
+	for _, n := range s.Nodes {
+		if !n.RollbackUntil.IsZero() {
+			text = "a rollback to a build of this level is possible until " + n.RollbackUntil.UTC().Format(time.RFC3339)
+			break
+		}
+		if n.Level > s.LogLevel {
+			text = "a rollback to a build of this level is possible; the rollback window begins when the leader sees the new build on all members"
+		}
+	}
+	return fmt.Sprintf("log level %d: %s\n", s.LogLevel, text)
 }
 
 type clusterStatus struct {

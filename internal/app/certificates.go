@@ -20,6 +20,15 @@ const expiryInterval = 12 * time.Hour
 // certificates are those that the node shows, by whom they are for.
 type certificates map[string]*certificate.Source
 
+func (c certificates) unusable() (n int) {
+	for _, source := range c {
+		if !source.Usable() {
+			n++
+		}
+	}
+	return n
+}
+
 // collectCertificates finds them and makes their metrics.
 func (a *App) collectCertificates() {
 	all := certificates{}
@@ -35,14 +44,7 @@ func (a *App) collectCertificates() {
 	}
 	a.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "praetor_certificates_unusable", Help: "Certificates whose files cannot be used; the log says why. The old ones stay only until a restart.",
-	}, func() (n float64) {
-		for _, source := range all {
-			if !source.Usable() {
-				n++
-			}
-		}
-		return n
-	}))
+	}, func() float64 { return float64(all.unusable()) }))
 	a.certificates.Store(&all)
 }
 
@@ -50,14 +52,13 @@ func (a *App) collectCertificates() {
 func (a *App) describe() []byte {
 	var d api.NodeDetail
 	if all := a.certificates.Load(); all != nil {
+		d = a.engine.Describe(a.server.Load()) // both are there once the certificates are
+		d.UnusableCertificates = all.unusable()
 		for _, of := range [...]string{"api", "nodes"} {
 			if source := (*all)[of]; source != nil {
 				d.Certificates = append(d.Certificates, api.Certificate{Of: of, Expires: source.Current().Expires.UTC()})
 			}
 		}
-		load := a.server.Load() // both are there once the certificates are
-		a.engine.Room(&load)
-		d.Load = &load
 	}
 	b, _ := json.Marshal(d) // has nothing that fails
 	return b

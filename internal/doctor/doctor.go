@@ -31,6 +31,9 @@ func above(limit float64) func(float64, client.NodeMetrics) bool {
 
 func isZero(v float64, _ client.NodeMetrics) bool { return v == 0 }
 
+// maxSkew is how far a clock may be off, as in the alert PraetorClockWrong.
+const maxSkew = 5 * time.Second
+
 // symptoms are the conditions of the alerts in deploy/prometheus that one request shows.
 var symptoms = []symptom{
 	{"praetor_leader_known", isZero, Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", "ask another node too: this one may be cut off alone. Bring back the nodes that are down, or the network between their node ports; only when the disks of most voters are lost for good: praetor cluster recover"}},
@@ -55,7 +58,7 @@ var symptoms = []symptom{
 	{"praetor_tenant_memory_refusals_total", above(0), Ailment{"praetortenantmemory", "since the start, writes of a tenant were refused at its quota of memory", "praetor tenants list shows what each has now; the tenant deletes or resets models, or give the nodes more memory"}},
 	{"praetor_tenants_moving", above(0), Ailment{"finish-a-move", "a tenant moves between two clusters, and its writes may wait", "praetor tenants list shows which; if no praetor tenants move runs, run it again"}},
 	{"praetor_retention_waits", above(0), Ailment{"praetorretentionwaits", "lower limits on what is stored wait, since they would drop much at once", "put the limits back, or start the nodes with a higher --max-drop"}},
-	{"praetor_clock_skew_seconds", func(v float64, _ client.NodeMetrics) bool { return math.Abs(v) > 5 }, Ailment{"praetorclockwrong", "the clock is more than 5 seconds off", "mend NTP on this machine"}},
+	{"praetor_clock_skew_seconds", func(v float64, _ client.NodeMetrics) bool { return math.Abs(v) > maxSkew.Seconds() }, Ailment{"praetorclockwrong", "the clock is more than 5 seconds off", "mend NTP on this machine"}},
 	{"praetor_models_faulted", above(0), Ailment{"praetormodelfaulted", "a model is out of service", "praetor monitor shows which; restore one of its versions, or reset its learning"}},
 	{"praetor_optimizations_faulted", above(0), Ailment{"praetormodelfaulted", "an optimization is out of service", "the node's log says which, and why"}},
 	{"praetor_webhooks_failing", above(0), Ailment{"praetorwebhooksfail", "a webhook does not take its messages", "praetor webhooks list shows the last answers"}},
@@ -118,6 +121,21 @@ var problems = []struct{ words, runbook, do string }{
 // twoVoters: a majority of two is both, so the second adds a way to fail.
 var twoVoters = Ailment{"two-voters", "the cluster has two voters: writes stop when either is down", "add a third voter"}
 
+// OfMember returns the ailments that a member can have while it is healthy.
+func OfMember(n *api.NodeStatus) (found []Ailment) {
+	if skew := time.Duration(n.ClockSkewMs) * time.Millisecond; skew.Abs() > maxSkew {
+		side := "ahead"
+		if skew < 0 {
+			side = "behind"
+		}
+		found = append(found, Ailment{"praetorclockwrong", fmt.Sprintf("its clock is %v %s", skew.Abs().Round(time.Second), side), "mend NTP on its machine"})
+	}
+	if n.UnusableCertificates > 0 {
+		found = append(found, Ailment{"praetorcertificateunusable", "the files of a certificate cannot be used", "its log says why; mend them before it restarts"})
+	}
+	return found
+}
+
 // OfCluster returns the ailments that the members report, and those of their number.
 func OfCluster(s *api.ClusterStatus) (found []Ailment) {
 	voters := 0
@@ -127,6 +145,9 @@ func OfCluster(s *api.ClusterStatus) (found []Ailment) {
 		}
 		for _, c := range n.Certificates {
 			found = appendExpiry(found, "node "+n.ID+": the "+c.Of, c.Expires)
+		}
+		for _, a := range OfMember(&n) {
+			found = append(found, Ailment{a.Runbook, "node " + n.ID + ": " + a.What, a.Do})
 		}
 		for _, p := range problems {
 			if !n.Healthy && strings.Contains(n.Problem, p.words) {

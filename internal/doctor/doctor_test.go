@@ -98,3 +98,23 @@ func TestDoctorSeesTheCertificatesOfOtherMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestDoctorSeesTheClocksAndFilesOfOtherMembers(t *testing.T) {
+	for _, c := range []struct {
+		detail api.NodeDetail
+		want   string
+	}{
+		{api.NodeDetail{ClockSkewMs: 5000}, ""},
+		{api.NodeDetail{ClockSkewMs: 90_200}, "node n3: its clock is 1m30s ahead"},
+		{api.NodeDetail{ClockSkewMs: -6000}, "node n3: its clock is 6s behind"},
+		{api.NodeDetail{UnusableCertificates: 1}, "node n3: the files of a certificate cannot be used"},
+	} {
+		got := ""
+		for _, a := range OfCluster(&api.ClusterStatus{Nodes: []api.NodeStatus{{ID: "n3", Role: "voter", Healthy: true, NodeDetail: c.detail}}}) {
+			got += a.What
+		}
+		if got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}

@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"time"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/certificate"
+	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
@@ -18,7 +20,7 @@ type Load = api.Load
 // about a second at most: a member that does not answer is not waited for.
 func (e *Engine) ClusterStatus(ctx context.Context) api.ClusterStatus {
 	s := e.Node.Status()
-	out := api.ClusterStatus{Leader: s.LeaderID, Term: s.Term, AppliedIndex: s.AppliedIndex, Nodes: []api.NodeStatus{}}
+	out := api.ClusterStatus{Leader: s.LeaderID, Term: s.Term, AppliedIndex: s.AppliedIndex, LogLevel: e.Node.Level(), Nodes: []api.NodeStatus{}}
 	for _, p := range e.Node.Peers(ctx) {
 		n := api.NodeStatus{ID: p.ID, Address: p.Address, Role: "nonvoter"}
 		switch {
@@ -31,7 +33,7 @@ func (e *Engine) ClusterStatus(ctx context.Context) api.ClusterStatus {
 			n.Problem = "it does not answer: " + p.Err.Error()
 		} else {
 			contact := p.LastContact.Milliseconds()
-			n.AppliedIndex, n.LastContactMs, n.Version = &p.AppliedIndex, &contact, p.Version
+			n.AppliedIndex, n.LastContactMs, n.Version, n.Level = &p.AppliedIndex, &contact, p.Version, p.Level
 			n.Healthy, n.Problem = p.Ready, p.Problem
 			_ = json.Unmarshal(p.Detail, &n.NodeDetail) // an older build has none
 		}
@@ -45,10 +47,15 @@ func (e *Engine) ClusterStatus(ctx context.Context) api.ClusterStatus {
 	return out
 }
 
-// Room completes a node's load with what the log knows.
-func (e *Engine) Room(l *api.Load) {
+// Describe returns what the other members get to know of this node, which has this load.
+func (e *Engine) Describe(l api.Load) api.NodeDetail {
 	s := e.Node.Status()
-	l.DiskBytes, l.DiskFreeBytes, l.LeaderChanges = s.DiskBytes, s.DiskFree, uint64(s.LeaderChanges)
+	l.DiskBytes, l.DiskFreeBytes, l.LeaderChanges = s.DiskBytes, s.DiskFree, s.LeaderChanges
+	d := api.NodeDetail{Load: &l, ClockSkewMs: s.ClockSkew.Milliseconds()}
+	if at := e.upgraded.Load(); at > 0 && e.Node.IsLeader() && e.Node.Level() < command.Level {
+		d.RollbackUntil = time.UnixMilli(at).Add(e.config.RollbackWindow).UTC().Truncate(time.Second)
+	}
+	return d
 }
 
 // Certificates are those of the node port; nil: it has none.

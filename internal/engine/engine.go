@@ -56,6 +56,7 @@ type Engine struct {
 	outbound  *endpoint.Client // what calls other systems
 	tasks     []*task
 	dropWaits atomic.Bool        // lower limits wait, see Config.MaxDrop
+	upgraded  atomic.Int64       // upgradeEnd in Unix milliseconds; not above 0: none
 	stop      context.CancelFunc // of the background work
 }
 

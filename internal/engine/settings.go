@@ -67,6 +67,7 @@ func (e *Engine) replicateSettings(ctx context.Context) {
 				}
 			}
 		}
+		e.upgraded.Store(upgrade.at.UnixMilli())
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

@@ -26,6 +26,7 @@ func grown(t *testing.T, founders []Config) (survivor *Node) {
 	survivor = open(t, cfg, &counter{})
 	eventually(t, "a vote for n9", func() bool { return votes(survivor, "n9") })
 	ready(t, survivor)
+	eventually(t, "the cluster's id at n9", func() bool { return survivor.Status().Cluster != "" })
 	for _, n := range nodes {
 		n.fail(errors.New("injected: the machine is lost"))
 		shut(t, n)
@@ -96,4 +97,17 @@ func TestClusterWithDataIsNotStoppedByAnOldNode(t *testing.T) {
 			propose(t, n, "b")
 		})
 	}
+}
+
+// A member claims others with the id of its cluster. It learns the id even if its own request to
+// join got no answer.
+func TestEveryMemberLearnsTheClustersID(t *testing.T) {
+	t.Parallel()
+	first, second := testConfig(t), testConfig(t)
+	first.Listen = freeAddress(t)
+	second.NodeID, second.Listen, second.Join = "n2", freeAddress(t), []string{freeAddress(t)}
+	n1, n2 := open(t, first, &counter{}), open(t, second, &counter{})
+	ready(t, n1)
+	must(t, n1.Join(t.Context(), Peer{ID: "n2", Address: second.Listen}, true))
+	eventually(t, "the cluster's id at n2", func() bool { return n2.Status().Cluster == n1.Status().Cluster })
 }

@@ -426,6 +426,7 @@ func (n *Node) checkMembership(ctx context.Context) {
 		n.probe(ctx)
 	default:
 		n.waits.Store(nil)
+		n.learnCluster()
 		n.removeLostReplicas(ctx)
 	}
 }
@@ -532,6 +533,17 @@ func (n *Node) askMember(ctx context.Context, address string, j joinRequest) err
 		return err
 	}
 	return n.adoptCluster(conn.Peer.Cluster)
+}
+
+// learnCluster takes the cluster's id from the leader, on a member whose request to join got no answer.
+func (n *Node) learnCluster() {
+	id, address := n.Leader()
+	if n.dir.Owner.Cluster().Known() || id == "" || id == n.cfg.NodeID {
+		return
+	}
+	if conn, err := n.links.To(id, address); err == nil {
+		_ = n.adoptCluster(conn.Peer.Cluster) // the next poll tries again
+	}
 }
 
 // adoptCluster binds an empty node to the cluster that it joins.

@@ -6718,10 +6718,10 @@ components:
         healthy: {type: boolean}
         problem: {type: string, description: why it is not healthy}
         version: {type: string, description: of its build}
-        level: {type: integer, description: of its build}
+        level: {type: integer, maximum: 255, description: of its build}
         rollbackUntil: {type: string, format: date-time, description: "when the leader raises `logLevel` to the level of its build; only the leader has it, while the rollback window runs. A write that needs the new level raises it earlier"}
         clockSkewMs: {type: integer, format: int64, description: "how far its clock is ahead of most voters' clocks; below 0: behind; absent: 0, or not known"}
-        unusableCertificates: {type: integer, description: "certificates whose files cannot be used; absent: none"}
+        unusableCertificates: {type: integer, format: int64, description: "certificates whose files cannot be used; absent: none"}
         load: {$ref: "#/components/schemas/NodeLoad"}
         certificates:
           type: array
@@ -6753,7 +6753,7 @@ components:
         leader: {type: string, description: id of the leader; empty when none is known}
         term: {type: integer, format: int64}
         appliedIndex: {type: integer, format: int64}
-        logLevel: {type: integer, description: "the lowest level that a build needs to start with the cluster's data; a rollback to such a build is possible"}
+        logLevel: {type: integer, maximum: 255, description: "the lowest level that a build needs to start with the cluster's data; a rollback to such a build is possible"}
         nodes:
           type: array
           items: {$ref: "#/components/schemas/ClusterNode"}

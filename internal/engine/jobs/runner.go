@@ -44,8 +44,8 @@ const (
 // maxJobsKept is how many jobs are remembered after their end, the newest.
 const maxJobsKept = 1000
 
-// maxJobsQueued is how many jobs may wait for a worker. A tenant may have as many under way as
-// there are places free: half of them when it is alone, and there is always room for another.
+// maxJobsQueued is how many jobs may wait for a worker. A tenant with its sandboxes may have as many
+// under way as there are places free: half of them when it is alone, which leaves room for others.
 const maxJobsQueued = 200
 
 // Runner runs the background work of this node. A job is known to the node that
@@ -86,7 +86,7 @@ func (s *Runner) keyOf(tenant string) tenantKey { return tenantKey{tenant, s.ord
 type Job struct {
 	ID      string
 	tenant  tenantKey
-	owner   string        // see Runner.Owner
+	owner   tenantKey     // see Runner.Owner
 	turn    chan struct{} // closed when it has a worker
 	model   string
 	trigger string
@@ -136,13 +136,14 @@ func (s *Runner) StartFor(w *core.Write, tenant, model, trigger string, work fun
 	if running := s.training[model]; running != nil {
 		return nil, decision.Errorf(decision.KindConflict, "the model is being trained already, by job %s", running.ID)
 	}
-	if own, free := s.underWayOf(of), maxJobsQueued+s.workers-len(s.training); own >= free {
-		return nil, decision.Errorf(decision.KindUnavailable, "%d trainings of the tenant wait already, and %d of others", own, len(s.training)-own)
+	owner := s.keyOf(s.Owner(tenant))
+	if own, free := s.underWayOf(owner), maxJobsQueued+s.workers-len(s.training); own >= free {
+		return nil, decision.Errorf(decision.KindUnavailable, "%d trainings of the tenant and its sandboxes wait already, and %d of others", own, len(s.training)-own)
 	}
 	ctx, cancel := context.WithCancel(s.ctx)
 	j := &Job{
 		ID: core.NewID("job"), tenant: of, model: model, trigger: trigger, once: once, cancel: cancel,
-		owner: s.Owner(tenant), turn: make(chan struct{}), Done: make(chan struct{}), status: JobQueued, created: decision.TimeOf(time.Now()),
+		owner: owner, turn: make(chan struct{}), Done: make(chan struct{}), status: JobQueued, created: decision.TimeOf(time.Now()),
 	}
 	j.place = s.nextPlace(j)
 	s.byID[j.ID], s.training[model] = j, j
@@ -283,10 +284,10 @@ func (s *Runner) UnderWay() int {
 	return len(s.training)
 }
 
-// underWayOf counts a tenant's trainings. The caller holds the lock.
-func (s *Runner) underWayOf(tenant tenantKey) (n int) {
+// underWayOf counts the trainings of a tenant and its sandboxes. The caller holds the lock.
+func (s *Runner) underWayOf(owner tenantKey) (n int) {
 	for _, j := range s.training {
-		if j.tenant == tenant {
+		if j.owner == owner {
 			n++
 		}
 	}

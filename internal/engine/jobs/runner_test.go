@@ -111,3 +111,25 @@ func TestTenantsTakeTurns(t *testing.T) {
 		t.Errorf("the order is %s, want %s", got, want)
 	}
 }
+
+func TestSandboxesDoNotFillTheQueue(t *testing.T) {
+	r := NewRunner(1)
+	defer r.Close()
+	r.Owner = func(tenant string) string { owner, _, _ := strings.Cut(tenant, "-"); return owner }
+	start := func(tenant string, i int) error {
+		_, err := r.StartFor(&core.Write{}, tenant, fmt.Sprint(tenant, "/", i), TriggerRequest,
+			func(ctx context.Context, _ *Job) error { <-ctx.Done(); return ctx.Err() })
+		return err
+	}
+	for sandbox := range 20 {
+		for i := range maxJobsQueued {
+			_ = start(fmt.Sprint("greedy-", sandbox), i) // most are refused
+		}
+	}
+	if got, want := r.UnderWay(), maxJobsQueued/2+1; got != want {
+		t.Errorf("the sandboxes of one tenant have %d trainings under way, want %d", got, want)
+	}
+	if err := start("other", 0); err != nil {
+		t.Errorf("the training of another tenant: %v", err)
+	}
+}

@@ -33,6 +33,9 @@ func (n webhookNode) Webhooks() []*webhook.Record { return n.notifications.webho
 // Events returns a tenant's events.
 func (n webhookNode) Events(tenant string) event.View { return n.notifications.Events(tenant) }
 
+// Owner returns the tenant that made a sandbox, and any other id as it is.
+func (n webhookNode) Owner(tenant string) string { return n.notifications.Owner(tenant) }
+
 // Report puts reports into the log.
 func (n webhookNode) Report(ctx context.Context, reports []webhook.Report) error {
 	h := &command.Header{Kind: webhook.KindReport}

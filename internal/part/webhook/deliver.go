@@ -25,6 +25,8 @@ type Node interface {
 	Webhooks() []*Record
 	// Events returns a tenant's events.
 	Events(tenantID string) event.View
+	// Owner returns the tenant whose turns a tenant uses: that of a sandbox, else itself.
+	Owner(tenantID string) string
 	Poster
 	// Report puts reports into the log and returns when they are applied here.
 	Report(ctx context.Context, reports []Report) error
@@ -48,6 +50,9 @@ const (
 	maxReports = 500
 	// maxSending is how many endpoints are sent something at a time.
 	maxSending = 64
+	// maxSendingOfOwner is how many of them belong to one tenant with its sandboxes.
+	// A tenant without sandboxes never waits for this bound.
+	maxSendingOfOwner = MaxWebhooks
 )
 
 // Deliverer delivers events while its node leads: to each endpoint one message at
@@ -67,6 +72,7 @@ type Deliverer struct {
 	term     context.Context // ends with the leadership; nil: this node does not lead
 	resign   context.CancelFunc
 	sending  int
+	byOwner  map[string]int // sending, by Node.Owner
 	senders  sync.WaitGroup
 	first    int // of the endpoints to look at next: none is always last
 
@@ -89,6 +95,7 @@ type session struct {
 // result is the result of sending a message.
 type result struct {
 	s        *session
+	owner    string
 	term     context.Context
 	revision uint64
 	event    event.Event
@@ -107,7 +114,7 @@ type reporting struct {
 func NewDeliverer(n Node, wake <-chan struct{}, log zerolog.Logger) *Deliverer {
 	return &Deliverer{
 		node: n, log: log, poll: pollInterval, wake: wake, results: make(chan result, maxSending),
-		sessions: map[key]*session{}, report: make(chan error, 1),
+		sessions: map[key]*session{}, byOwner: map[string]int{}, report: make(chan error, 1),
 	}
 }
 
@@ -198,12 +205,17 @@ func (d *Deliverer) send(s *session, now time.Time) {
 	if !ok {
 		return
 	}
+	owner := d.node.Owner(s.TenantID)
+	if d.byOwner[owner] >= maxSendingOfOwner {
+		return
+	}
 	s.busy = true
 	d.sending++
+	d.byOwner[owner]++
 	r, term := s.record, d.term
 	d.senders.Go(func() {
 		a := Attempt(term, d.node, r, &e, now)
-		d.results <- result{s: s, term: term, revision: r.Revision, event: e, reported: reported, answer: a}
+		d.results <- result{s: s, owner: owner, term: term, revision: r.Revision, event: e, reported: reported, answer: a}
 	})
 }
 
@@ -230,6 +242,9 @@ func (d *Deliverer) next(s *session) (e event.Event, reported uint64, ok bool) {
 func (d *Deliverer) complete(r *result) {
 	s, a := r.s, &r.answer
 	d.sending--
+	if d.byOwner[r.owner]--; d.byOwner[r.owner] == 0 {
+		delete(d.byOwner, r.owner)
+	}
 	s.busy = false
 	now := decision.TimeOf(time.Now())
 	log := d.log.With().Str("tenant", s.TenantID).Str("webhook", s.ID).Logger()

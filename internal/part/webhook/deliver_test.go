@@ -537,3 +537,44 @@ func TestManyEndpointsTakeTurns(t *testing.T) {
 		n.stop()
 	})
 }
+
+func (n *node) Owner(tenant string) string {
+	owner, _, _ := strings.Cut(tenant, "-")
+	return owner
+}
+
+// The slow endpoints of one tenant's sandboxes delay no other tenant, and all are served.
+func TestSandboxesShareTheTurnsOfTheirTenant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const sandboxes = maxSending/MaxWebhooks + 1
+		w := newWorld(t)
+		for sandbox := range sandboxes {
+			tenant := fmt.Sprint("s-", sandbox)
+			for i := range MaxWebhooks {
+				f := &Fields{URL: text(fmt.Sprintf("https://slow.example.com/%d/%d", sandbox, i)), Secret: sealed(t, NewSecret())}
+				if _, err := w.set.Create(tenant, fmt.Sprint("w", i), f, event.ID{Index: 10, Seq: 1}, start); err != nil {
+					t.Fatal(err)
+				}
+			}
+			w.events.Append(event.Event{ID: event.ID{Index: 11, Seq: 1}, Type: event.ModelReset, TenantID: tenant, Data: json.RawMessage(`{}`)})
+		}
+		put(t, w.set, "quick")
+		w.answer = func(c *call) Answer {
+			if strings.Contains(c.url, "slow") {
+				time.Sleep(15 * time.Second)
+			}
+			return Answer{Status: 200}
+		}
+		n := w.run()
+		defer n.stop()
+		w.lead(n)
+		time.Sleep(time.Second)
+		w.happen(1, event.ModelTrained)
+		time.Sleep(time.Second)
+		wantIndexes(t, "quick", w.got("quick", nil), 11, 11)
+		time.Sleep(2 * time.Minute)
+		if got, want := len(w.got("slow", nil)), sandboxes*MaxWebhooks; got != want {
+			t.Errorf("the sandboxes got %d messages, want %d", got, want)
+		}
+	})
+}

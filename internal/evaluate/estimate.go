@@ -218,9 +218,9 @@ func widen(e *Estimate, samples []Sample) {
 	}
 	n := float64(len(samples))
 	unknown, guessed = unknown/n, guessed/n
-	known := 1 - unknown
-	if e.Estimator == DR {
-		known = 1
+	known := 1.0
+	if e.Estimator != DR {
+		known, guessed = 1-unknown, 0
 	}
 	for _, in := range []*Interval{e.Interval, e.Bootstrap} {
 		if in != nil {

@@ -298,3 +298,34 @@ func TestPolicies(t *testing.T) {
 		t.Errorf("epsilon-greedy after 7: %v", got)
 	}
 }
+
+// A champion that never explores makes 40 % of the log. Every offer succeeds in 7 of 10 cases,
+// so that is the value of any policy. What the reward model guesses of the offers that are left
+// out is part of DR alone, and must not move the other intervals.
+func TestIntervalsDoNotDependOnOtherEstimators(t *testing.T) {
+	const truth = 0.7
+	m := &market{rand.New(rand.NewPCG(4, 4))}
+	always := func(best string) Policy {
+		return greedyFunc(func(_ decision.Row, offer string) float64 { return map[string]float64{best: 1}[offer] })
+	}
+	log := append(m.play(800, always("a")), m.play(1200, policyFunc(func(decision.Row, string) float64 { return 0 }))...)
+	for i := range log {
+		log[i].Reward = map[bool]float64{true: 1}[m.rng.Float64() < truth]
+	}
+	all, err := Run(t.Context(), log, always("b"), Estimators)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range all.Estimates {
+		if in := e.Interval; in.Lower > truth || in.Upper < truth {
+			t.Errorf("%s: got %.3f in %.3f to %.3f, want %v in it", e.Estimator, *e.Value, in.Lower, in.Upper, truth)
+		}
+		alone, err := Run(t.Context(), log, always("b"), []string{e.Estimator})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := alone.Estimates[0]; !reflect.DeepEqual(e, want) {
+			t.Errorf("%s: got %v next to the others, want %v as alone", e.Estimator, *e.Interval, *want.Interval)
+		}
+	}
+}

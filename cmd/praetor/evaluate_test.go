@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -85,4 +87,38 @@ func TestEvaluateRefuses(t *testing.T) {
 			t.Errorf("%s: exit code %d, %q, want %q", args, code, errs, want)
 		}
 	}
+}
+
+func TestEvaluateWarnsOfTheModel(t *testing.T) {
+	clearEnvironment(t)
+	export, err := os.ReadFile("testdata/challenger.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var compact bytes.Buffer
+	if err := json.Compact(&compact, export); err != nil {
+		t.Fatal(err)
+	}
+	// f evaluates the challenger with texts of its export replaced. The log is of March 14.
+	f := func(name, flags, want string, replacements ...string) {
+		t.Helper()
+		path := filepath.Join(t.TempDir(), "model.json")
+		if err := os.WriteFile(path, []byte(strings.NewReplacer(replacements...).Replace(compact.String())), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		code, out, errs := command(t, "evaluate --log testdata/decisions.ndjson --estimator snips --export "+path+" "+flags)
+		_, got, _ := strings.Cut(out, "the effective sample")
+		if code != exitOK || !strings.Contains(got, want) || want == "" && strings.Contains(got, "warning") {
+			t.Errorf("%s: got\n%s%s\nwant the warning %q", name, out, errs, want)
+		}
+	}
+	f("nothing to doubt", "", "")
+	f("a version from before", "--export-version 2", "", "2026-03-01", "2026-04-01")
+	f("the offer is an input", "", "", "fit=a/gold", "offer.id=a")
+	f("inputs that the log lacks", "", "no decision of the log has these inputs of challenger: income, product.",
+		`"fit=a/gold":1`, `"product=a":1,"income":1,"segment=gold":1`)
+	f("an older version from later", "--export-version 2", "version 2 of challenger was made at 2026-04-01", "2026-02-01", "2026-04-01")
+	imported := []string{`"version":3`, `"version":1`, `"2026-03-01T00:00:00.000Z","createdAt"`, `null,"createdAt"`}
+	f("imported before", "", "", imported...)
+	f("imported later", "", "version 1 of challenger was made at 2026-04-01", append(imported, "2026-01-01", "2026-04-01")...)
 }

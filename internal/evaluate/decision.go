@@ -3,6 +3,7 @@ package evaluate
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/hash"
@@ -91,11 +92,7 @@ func (p *greedyPolicy) Choose(d *Decision, dst []float64) []float64 {
 	best, top := 0, math.Inf(-1)
 	for i := range d.Candidates {
 		c := &d.Candidates[i]
-		p.row = decision.AppendMerged(p.row[:0], d.Row, c.Row)
-		if inputs := p.spec.InteractionInputs; len(inputs) > 0 {
-			p.row = c.History.AppendFeatures(p.row, inputs, d.At).Sort()
-		}
-		p.row = p.spec.AppendOffer(p.row, c.OfferID, c.CategoryID, d.ChannelID)
+		p.row = d.rowOf(c, p.spec, p.row)
 		p.res.Clear()
 		p.view.Score(&learn.Request{Row: p.row, CustomerID: d.CustomerID, OfferID: c.OfferID, Rand: p.rng}, &p.res)
 		if worth := p.res.Score * c.value(); worth > top {
@@ -105,6 +102,34 @@ func (p *greedyPolicy) Choose(d *Decision, dst []float64) []float64 {
 	}
 	dst[len(dst)-len(d.Candidates)+best] = 1
 	return dst
+}
+
+// rowOf returns the row by which a model scores a candidate, in the memory of row.
+func (d *Decision) rowOf(c *Candidate, spec *learn.Spec, row decision.Row) decision.Row {
+	row = decision.AppendMerged(row[:0], d.Row, c.Row)
+	if inputs := spec.InteractionInputs; len(inputs) > 0 {
+		row = c.History.AppendFeatures(row, inputs, d.At).Sort()
+	}
+	return spec.AppendOffer(row, c.OfferID, c.CategoryID, d.ChannelID)
+}
+
+// MissingInputs returns the sorted names of a model's inputs that none of the decisions has.
+func MissingInputs(decisions []Decision, view learn.View, spec *learn.Spec) []string {
+	v, ok := view.(learn.InputView)
+	if !ok {
+		return nil
+	}
+	missing := v.AppendInputs(nil)
+	var row decision.Row
+	for i := 0; i < len(decisions) && len(missing) > 0; i++ {
+		d := &decisions[i]
+		for c := range d.Candidates {
+			row = d.rowOf(&d.Candidates[c], spec, row)
+			missing = slices.DeleteFunc(missing, func(name string) bool { return row.Get(name) != nil })
+		}
+	}
+	slices.Sort(missing)
+	return missing
 }
 
 func hashOf(id string) uint64 { return hash.Murmur(hash.Of(id)) }

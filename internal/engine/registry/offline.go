@@ -23,6 +23,8 @@ type Offline struct {
 	Adapts bool
 	// Learns says that every outcome changed the state.
 	Learns bool
+	// MadeAt is when the version was made, or the model imported; 0: not known.
+	MadeAt decision.Time
 }
 
 // ReadOffline reads an export in praetor's own format. version is one that the
@@ -64,7 +66,21 @@ func ReadOffline(export []byte, version uint64) (Offline, error) {
 	if version != 0 {
 		out.Version = version
 	}
+	out.MadeAt = x.madeAt(out.Version)
 	return out, nil
+}
+
+// madeAt returns when a version was made; 0 if the export does not say.
+func (x *Export) madeAt(version uint64) decision.Time {
+	if version == 1 { // its entry has the time of the second version
+		return x.Model.CreatedAt
+	}
+	for _, v := range x.Versions {
+		if v.Version.Version == version {
+			return v.CreatedAt
+		}
+	}
+	return 0
 }
 
 // stateOf returns the state of a version, which must be one.

@@ -44,6 +44,9 @@ func Evaluate(ctx context.Context, model *registry.Offline, files []string, opti
 		return nil, err
 	}
 	report.Warnings = append(report.Warnings, warnings(model, log)...)
+	if missing := evaluate.MissingInputs(decisions, model.View, &model.Spec); len(missing) > 0 && log.Bare < log.Decisions {
+		report.Warnings = append(report.Warnings, lacking(model.Model.Key, missing))
+	}
 	return &Evaluation{Policy: Model{model.Model.ID, model.Model.Key, model.Model.ModelType, model.Version}, Log: log, Report: report}, nil
 }
 
@@ -75,6 +78,8 @@ func warnings(m *registry.Offline, l *logged.Log) (all []string) {
 		warn("%s learns from every outcome, those of this log too where it had them: its estimate is then too good; evaluate a version from before", m.Model.Key)
 	case m.Model.LastTrainedAt > l.From && m.Version == m.Model.Version:
 		warn("%s was trained at %s, after decisions of this log, whose outcomes it may know: its estimate is then too good; --since leaves them out", m.Model.Key, m.Model.LastTrainedAt)
+	case m.MadeAt > l.From:
+		warn("version %d of %s was made at %s, after decisions of this log. If it was trained on their outcomes, here or elsewhere, its estimate is too good; --since leaves them out", m.Version, m.Model.Key, m.MadeAt)
 	}
 	if m.Adapts {
 		warn("an engine corrects the scores of %s by evidence; this evaluates its own scores", m.Model.Key)
@@ -89,6 +94,18 @@ func warnings(m *registry.Offline, l *logged.Log) (all []string) {
 		warn("%d decisions were made by a fallback, as the model's endpoint did not answer", l.Degraded)
 	}
 	return all
+}
+
+// maxMissing is how many missing inputs are named.
+const maxMissing = 10
+
+// lacking is the warning of a model's inputs that the log does not have.
+func lacking(key string, inputs []string) string {
+	names := strings.Join(inputs[:min(len(inputs), maxMissing)], ", ")
+	if more := len(inputs) - maxMissing; more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	return fmt.Sprintf("no decision of the log has these inputs of %s: %s. The estimate is that of the model without them; send them with the rankings that are logged", key, names)
 }
 
 // Print writes an evaluation for people; table writes aligned columns under their titles.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
 import os
 import time
 from collections.abc import Awaitable, Callable, Sequence
@@ -18,18 +19,25 @@ T = TypeVar("T")
 Operation = Callable[Concatenate[Session, P], Steps[T]]
 
 
+def _signature(operation: Callable[..., Any]) -> inspect.Signature:
+    """The parameters of an operation without its session, for help() and notebooks."""
+    return inspect.Signature(list(inspect.signature(operation).parameters.values())[1:])
+
+
 class _Blocking(Generic[P, T]):
     """An operation as a method of Client."""
 
     def __init__(self, operation: Operation[P, T]) -> None:
         self.operation = operation
         self.__doc__ = operation.__doc__
+        self.signature = _signature(operation)
 
     def __get__(self, client: Client, owner: type[Client]) -> Callable[P, T]:
         def method(*args: P.args, **kwargs: P.kwargs) -> T:
             return client._run(self.operation(client._session, *args, **kwargs))
 
-        method.__doc__ = self.__doc__
+        method.__doc__, method.__name__ = self.__doc__, self.operation.__name__
+        vars(method)["__signature__"] = self.signature
         return method
 
 
@@ -39,12 +47,14 @@ class _Awaitable(Generic[P, T]):
     def __init__(self, operation: Operation[P, T]) -> None:
         self.operation = operation
         self.__doc__ = operation.__doc__
+        self.signature = _signature(operation)
 
     def __get__(self, client: AsyncClient, owner: type[AsyncClient]) -> Callable[P, Awaitable[T]]:
         def method(*args: P.args, **kwargs: P.kwargs) -> Awaitable[T]:
             return client._run(self.operation(client._session, *args, **kwargs))
 
-        method.__doc__ = self.__doc__
+        method.__doc__, method.__name__ = self.__doc__, self.operation.__name__
+        vars(method)["__signature__"] = self.signature
         return method
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+import warnings
 from collections.abc import Iterator, Mapping
 from decimal import Decimal
 from itertools import repeat
@@ -126,6 +127,9 @@ def labels(frame: pd.DataFrame, target: str, positive: Any) -> pd.Series[bool]:
     success = column == positive
     if len(frame) and not success.any():
         raise ValueError(f"no {target} is {positive!r}: name the label of a success by `positive`")
+    if positive is True and column.nunique() > 2:
+        others = int((~success & (column != 0)).sum())
+        warnings.warn(f"{others} rows count as failures, as their {target} is neither 0 nor 1; make the column True or False, or name `positive`", stacklevel=2)
     return success
 
 

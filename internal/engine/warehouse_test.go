@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/engine/jobs"
 	"github.com/praetor-engine/praetor/internal/engine/optimizations"
 	"github.com/praetor-engine/praetor/internal/engine/warehouses"
 	"github.com/praetor-engine/praetor/internal/factorial"
@@ -497,4 +499,38 @@ func TestTrainingsAgree(t *testing.T) {
 	if s := n.Stats(); s.WarehouseFailures != 2 {
 		t.Errorf("%d failed readings, want 2", s.WarehouseFailures)
 	}
+}
+
+// A database that never answers holds up the trainings of its tenant, and of no other.
+func TestADatabaseThatHangsHoldsNoWorker(t *testing.T) {
+	silent := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer silent.Close()
+	n := fresh(t, func(c *Config) { c.Endpoints.AllowHTTP, c.Endpoints.Allow = true, []string{"127.0.0.1"} })
+	o := n.optimization(page(optimization.CMAB, 0))
+	n.metric(shown())
+	n.metric(signups())
+	n.connect(warehouses.ProviderPostgres, fmt.Sprintf(`{"host":"127.0.0.1","port":%d,"database":"d","user":"u","password":"p","sslmode":"disable"}`, silent.Addr().(*net.TCPAddr).Port))
+	ended := make(chan error, 1)
+	go func() {
+		_, _, err := n.Optimizations.Train(n.ctx, n.w(), o.Model.ID, nil)
+		ended <- err
+	}()
+	conn := must(silent.Accept())
+	start := func(tenant string) *jobs.Job {
+		return must(n.Jobs.StartFor(&core.Write{}, tenant, "model of "+tenant, jobs.TriggerRequest, func(context.Context, *jobs.Job) error { return nil }))
+	}
+	own, other := start("t1"), start("t2")
+	<-other.Done
+	if n.Jobs.TrainingOf(o.Model.ID) == nil {
+		t.Error("the other tenant's training waited for the one that hangs")
+	}
+	if got := own.Snapshot().Status; got != jobs.JobQueued {
+		t.Errorf("the tenant's next training is %s, want it queued: it could hang too", got)
+	}
+	conn.Close()
+	silent.Close()
+	if err := <-ended; err == nil {
+		t.Error("got a model from a database that never answered")
+	}
+	<-own.Done
 }

@@ -57,7 +57,8 @@ type Runner struct {
 	order    []*Job          // oldest first
 	training map[string]*Job // model id → its training under way
 	workers  int
-	running  int    // jobs that have a worker
+	running  []*Job // have a worker
+	aside    []*Job // run without one; see StepAside
 	waiting  []*Job // for one, in the order of their turns
 	working  sync.WaitGroup
 	ctx      context.Context
@@ -216,16 +217,46 @@ func (s *Runner) leave(j *Job) {
 			others = append(others, w)
 		}
 	}
-	s.running, s.waiting = s.running-1, append(others, own...)
+	s.running, s.aside, s.waiting = without(s.running, j), without(s.aside, j), append(others, own...)
 	s.next()
 }
 
-// next gives free workers to the jobs that wait. The caller holds the lock.
-func (s *Runner) next() {
-	for ; s.running < s.workers && len(s.waiting) > 0 && s.ctx.Err() == nil; s.running++ {
-		close(s.waiting[0].turn)
-		s.waiting = slices.Delete(s.waiting, 0, 1)
+func without(all []*Job, j *Job) []*Job {
+	return slices.DeleteFunc(all, func(other *Job) bool { return other == j })
+}
+
+// StepAside gives a job's worker to other tenants, as the job is about to wait for a server that
+// may never answer. It goes on without a worker. As many jobs may do so as there are workers.
+func (s *Runner) StepAside(j *Job) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.aside) < s.workers && slices.Contains(s.running, j) {
+		s.running, s.aside = without(s.running, j), append(s.aside, j)
+		s.next()
 	}
+}
+
+// next gives free workers to the jobs that wait. No tenant runs more jobs than there are workers,
+// or it could hold the workers too with a server that hangs. The caller holds the lock.
+func (s *Runner) next() {
+	for len(s.running) < s.workers && s.ctx.Err() == nil {
+		i := slices.IndexFunc(s.waiting, func(j *Job) bool { return countOf(s.running, j.owner)+countOf(s.aside, j.owner) < s.workers })
+		if i < 0 {
+			return
+		}
+		j := s.waiting[i]
+		s.running, s.waiting = append(s.running, j), slices.Delete(s.waiting, i, i+1)
+		close(j.turn)
+	}
+}
+
+func countOf(all []*Job, owner tenantKey) (n int) {
+	for _, j := range all {
+		if j.owner == owner {
+			n++
+		}
+	}
+	return n
 }
 
 // attempt does the work, and gives it up when it does not end after it was cancelled.

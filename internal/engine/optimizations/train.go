@@ -81,7 +81,7 @@ func (t *training) run(ctx context.Context, j *jobs.Job) error {
 		return err
 	}
 	j.Report(0.1)
-	result, err := t.learn(ctx, begun)
+	result, err := t.learn(ctx, j, begun)
 	if err != nil {
 		t.abandon(begun.Model.Run, err)
 		return err
@@ -93,8 +93,8 @@ func (t *training) run(ctx context.Context, j *jobs.Job) error {
 }
 
 // learn does the work: nothing of it is known to anyone until it is done.
-func (t *training) learn(ctx context.Context, begun *machine.BegunTraining) (*command.InstallOptimizationTraining, error) {
-	table, seen, source, err := t.observations(ctx, begun)
+func (t *training) learn(ctx context.Context, j *jobs.Job, begun *machine.BegunTraining) (*command.InstallOptimizationTraining, error) {
+	table, seen, source, err := t.observations(ctx, j, begun)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func (t *training) learn(ctx context.Context, begun *machine.BegunTraining) (*co
 // observations returns what there is to learn from: what the engine observed as of
 // the mark, or what the tenant's warehouse has, which is the source then. seen is of
 // the engine in any case.
-func (t *training) observations(ctx context.Context, begun *machine.BegunTraining) (table *attribution.Table, seen uint64, from string, err error) {
+func (t *training) observations(ctx context.Context, j *jobs.Job, begun *machine.BegunTraining) (table *attribution.Table, seen uint64, from string, err error) {
 	select {
 	case o := <-begun.Observed:
 		table, seen, err = o.Table, o.Seen, o.Err
@@ -137,6 +137,9 @@ func (t *training) observations(ctx context.Context, begun *machine.BegunTrainin
 	source, ok, err := t.optimizations.warehouses.Source(t.rt.TenantID)
 	if err != nil || !ok {
 		return table, seen, "", err
+	}
+	if t.optimizations.warehouses.IsServer(t.rt.TenantID) {
+		t.optimizations.jobs.StepAside(j)
 	}
 	table, err = source.Observations(ctx, warehouses.Request(t.rt, time.Now().UnixMilli()))
 	return table, seen, sourceWarehouse, errors.Join(err, source.Close())

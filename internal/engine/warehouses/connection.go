@@ -204,6 +204,14 @@ func (s *Warehouses) Metrics(tenant string) []catalogue.WarehouseMetric {
 	return s.Machine.Catalogue.WarehouseMetrics(tenant)
 }
 
+// IsServer reports whether a tenant's observations come from a server that the tenant has named.
+func (s *Warehouses) IsServer(tenant string) bool {
+	s.Machine.RLock()
+	defer s.Machine.RUnlock()
+	n, _, found := s.Machine.Catalogue.Connection(tenant)
+	return found && n.Provider == ProviderPostgres
+}
+
 // Source returns where a tenant's observations come from; ok is false when
 // that is the engine's own store. The caller closes it.
 func (s *Warehouses) Source(tenant string) (_ warehouse.Source, ok bool, err error) {

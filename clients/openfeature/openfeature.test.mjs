@@ -1,6 +1,7 @@
 // The OpenFeature SDK of servers and that of web pages get their variants from a node.
 // Needs PRAETOR_URL and PRAETOR_KEY.
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { OFREPProvider } from "@openfeature/ofrep-provider";
 import { OFREPWebProvider } from "@openfeature/ofrep-web-provider";
@@ -53,4 +54,22 @@ test("a web page, without a key", async () => {
     method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ token: details.flagMetadata.reward_token }),
   });
   assert.equal((await reward.json()).accepted, true);
+});
+
+// By default the provider begins a page with the flags that the visitor's last page stored.
+test("the example of the docs shows its variant on a visitor's second page", async () => {
+  const stored = new Map();
+  const localStorage = { getItem: (k) => stored.get(k) ?? null, setItem: (k, v) => stored.set(k, v), removeItem: (k) => stored.delete(k) };
+  Object.defineProperty(globalThis, "localStorage", { value: localStorage, configurable: true });
+  const [, example] = readFileSync(new URL("../../docs/openfeature.md", import.meta.url), "utf8").match(/```javascript\n(.*?)```/s);
+  const AsyncFunction = (async () => {}).constructor;
+  const open = new AsyncFunction("OpenFeature", "OFREPWebProvider", "visitor", "id", "show", "button", example.replace(/^import .*/gm, "").replaceAll("https://praetor.example", url));
+
+  const checkout = await optimization("Checkout", [factor("steps", ["one", "two"]), factor("seal", [false, true])], { public_serve: true, allowed_origins: ["*"] });
+  for (const { id } of [page, checkout]) {
+    let shown;
+    await Page.clearProviders();
+    await open(Page, OFREPWebProvider, "v3", id, (value) => (shown = value), {});
+    assert.deepEqual(shown, (await served(id, "v3")).variant);
+  }
 });

@@ -23,6 +23,10 @@ func TestToolServer(t *testing.T) {
 	if _, err := engine.Models.Create(ctx, byFee); err != nil {
 		t.Fatal(err)
 	}
+	byPlace := api.NewModel{Key: "place", Name: "Place", ModelType: "logistic_regression", ModelState: json.RawMessage(`{"bias":0,"weights":{"channel.id=email":2,"offer.category=cards":3}}`)}
+	if _, err := engine.Models.Create(ctx, byPlace); err != nil {
+		t.Fatal(err)
+	}
 	for offer, outcome := range map[string]string{"good": "accept", "bad": "dismiss"} {
 		if _, err := engine.Respond(ctx, api.Outcome{CustomerID: "C7", OfferID: offer, Outcome: outcome}); err != nil {
 			t.Fatal(err)
@@ -78,6 +82,10 @@ func TestToolServer(t *testing.T) {
 		{"rank", `{"model":"next","customer":"C7","offers":["a"]}`, `"customerId":"C7"`, false},
 		{"rank", `{"model":"fee","context":{"hour":9},"offers":["a"]}`, `"contribution":9`, false},
 		{"rank", `{"model":"fee","offers":["a","b"],"offerAttributes":{"b":{"fee":3}}}`, `"contribution":-3`, false},
+		{"rank", `{"model":"place","channel":"email","offers":["a"]}`, `"contribution":2`, false},
+		{"rank", `{"model":"place","offers":["a"],"offerCategories":{"a":"cards"}}`, `"contribution":3`, false},
+		{"rank", `{"model":"fee","offers":["a","b"],"offerValues":{"a":0,"b":90}}`, `"expectedValue":45`, false},
+		{"rank", `{"model":"fee","offers":["a","b"],"offerValues":{"b":90}}`, "value", true},
 		{"experiments", `{}`, `"data"`, false},
 		{"rank", `{"model":"next","attributes":{"age":30},"offers":["a","b"]}`, `"offerId":"b"`, false},
 		{"experiment_results", `{"experiment":"none"}`, "none", true},

@@ -40,8 +40,11 @@ type (
 		Customer        string                    `json:"customer,omitempty" jsonschema:"the customer's id; without it the customer has no history"`
 		Attributes      map[string]any            `json:"attributes,omitempty" jsonschema:"what is known of the customer, such as age or segment"`
 		Context         map[string]any            `json:"context,omitempty" jsonschema:"what is known of the moment, such as the device"`
+		Channel         string                    `json:"channel,omitempty" jsonschema:"the channel's id, such as web or email"`
 		Offers          []string                  `json:"offers" jsonschema:"the ids of the offers to rank"`
 		OfferAttributes map[string]map[string]any `json:"offerAttributes,omitempty" jsonschema:"the attributes of the offers, by their ids"`
+		OfferCategories map[string]string         `json:"offerCategories,omitempty" jsonschema:"the categories of the offers, by their ids"`
+		OfferValues     map[string]*float64       `json:"offerValues,omitempty" jsonschema:"what a success of each offer is worth, by their ids, if the application ranks by score times value; of all offers or of none"`
 	}
 	alertDays struct {
 		Alert string `json:"alert" jsonschema:"the alert's id"`
@@ -81,9 +84,9 @@ func New(engine *client.Client, role, version string, explain func(error) string
 		return engine.Experiments.Results(ctx, in.Experiment)
 	})
 	addTool(s, "rank", "Which offer a customer would get, and why. It leaves no trace. Give what the application sends: missing names the inputs that the ranking lacks, unknown those with a value that the model does not know.", func(ctx context.Context, in customerOffers) (any, error) {
-		set := api.OfferSet{CustomerID: in.Customer, CustomerAttributes: in.Attributes, Context: in.Context, Explain: true}
+		set := api.OfferSet{CustomerID: in.Customer, ChannelID: in.Channel, CustomerAttributes: in.Attributes, Context: in.Context, Explain: true}
 		for _, id := range in.Offers {
-			set.Offers = append(set.Offers, api.Offer{ID: id, Attributes: in.OfferAttributes[id]})
+			set.Offers = append(set.Offers, api.Offer{ID: id, CategoryID: in.OfferCategories[id], Attributes: in.OfferAttributes[id], Value: in.OfferValues[id]})
 		}
 		return engine.ScoreOfferSet(ctx, in.Model, set, client.DryRun())
 	})

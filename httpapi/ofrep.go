@@ -82,7 +82,7 @@ func (s *Server) evaluateFlag(rq *request) error {
 		id = s.archivedNamed(rq, key)
 	}
 	if id == "" {
-		return errNoFlag(key)
+		return decision.Errorf(decision.KindNotFound, "no optimization has the id or the name %q, and no family has it", clip(key))
 	}
 	return s.evaluateOptimization(rq, id)
 }
@@ -242,7 +242,7 @@ func (s *Server) evaluateFlags(rq *request) error {
 		} else if id == "" && s.archivedNamed(rq, key) != "" {
 			flags[i].disabled = true
 		} else {
-			flags[i].err = errNoFlag(key)
+			flags[i].err = decision.Errorf(decision.KindNotFound, "no optimization that this request may use has the id or the name %q, and a bulk evaluation has no families", clip(key))
 		}
 		if !flags[i].disabled && flags[i].err == nil {
 			o := &flags[i].optimizer
@@ -328,10 +328,6 @@ func (s *Server) archivedNamed(rq *request, name string) string {
 		}
 	}
 	return ""
-}
-
-func errNoFlag(key string) error {
-	return decision.Errorf(decision.KindNotFound, "no optimization has the id or the name %q, and no family has it", clip(key))
 }
 
 // admitFlags lets a page without a key in for the public optimizations that its context

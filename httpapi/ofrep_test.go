@@ -83,6 +83,9 @@ func TestFlagOfFamily(t *testing.T) {
 	if f := a.flag(200, a.service, family, `{"targetingKey":"c2","offers":null,"flags":null}`); f.Value == nil {
 		t.Errorf("with null for no offers: got %+v", f)
 	}
+	if r := a.do(post, prefixOFREP, a.service, `{"context":{"targetingKey":"c2","flags":["Bandit"]}}`); !strings.Contains(string(r.body), "a bulk evaluation has no families") {
+		t.Errorf("in bulk: got %s, want the reason why the family is not found", r.body)
+	}
 	if f := a.flag(400, a.service, family, `{"targetingKey":"c","offers":["a","a",""]}`); !strings.Contains(f.ErrorDetails, "context.offers[1].id") || !strings.Contains(f.ErrorDetails, "context.offers[2]") {
 		t.Errorf("got %q, want every field at fault", f.ErrorDetails)
 	}

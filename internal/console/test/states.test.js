@@ -225,6 +225,28 @@ state("an offer that fell in the last days does not stand out", async ({ page, a
   assert.match(text, /\nplain\s[^]*\ngone no answer since yesterday/);
 });
 
+state("an offer whose noes get lost does not stand out", async ({ page, api, says }) => {
+  const answers = (offerId, n, rate, ago) => times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() }));
+  for (const of of [["loan", 200, 10, 4], ["loan", 50, 100, 0], ["card", 500, 12, 4], ["card", 500, 12, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });
+  await page.reload();
+  const text = await says("today", /What works[^]*loan/);
+  assert.doesNotMatch(text, /loan stands out|shown seldom/);
+  await says("", /Needs attention\s+[Ll]oan\s+Since yesterday 100\.0\s% of 50 were a yes, before it was 10\.0\s%\. Check that its noes/, /loan rose to 100\.0\s% since yesterday/);
+});
+
+state("a test may not be stopped when one variant gets no yes any more", async ({ page, api, says }) => {
+  const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString(), { id, ids } = await experiment(api, { Old: 0, New: 0 }, 1, [], ago(5));
+  for (const [days, rates] of [[3, [30, 30]], [1, [0, 30]]]) {
+    await api("POST", "v1/respond/bulk", { outcomes: await times(900, (i) => {
+      const k = Number(i >= 600);
+      return { customerId: `c${days}-${i}`, offerId: "card", modelId: ids[k], outcome: i % 100 < rates[k] ? "accept" : "dismiss", timestamp: ago(days) };
+    }) });
+  }
+  await page.reload();
+  assert.doesNotMatch(await says(`tests/${id}`, /Points to champion/), /you may stop|Make New the champion|judge by the whole/);
+  for (const path of ["", "today"]) await says(path, /Not decided: Old has had no yes since/);
+});
+
 state("a test has no loser where late answers could change that", async ({ api, says }) => {
   const { id, ids } = await experiment(api, { Old: 30, Slow: 5, Same: 30 }, 700, [], new Date(Date.now() - 86400e3).toISOString());
   // A value that follows the label of a decision that no node remembers is late.

@@ -6,7 +6,7 @@ import { auc, field, num, pct } from "./format";
 import { stopped } from "./models";
 import { Act, Dialog, Problem } from "./parts";
 import { plainly } from "./refusals";
-import { actsAsChampion, challenges, conclusion, latest, openTest, takesPart, useNames } from "./verdict";
+import { actsAsChampion, challenges, conclusion, latest, openTest, resultsOf, takesPart, useNames } from "./verdict";
 
 const trained = (type: string): boolean => type !== "external_endpoint";
 
@@ -136,7 +136,7 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
 
 /** The verdict of a test. The share of yes alone misses values and late answers. */
 export function Tested({ test }: { test: any }) {
-  const results = useGet<any>(`v1/experiments/${test.id}/results`).data, names = useNames(test.family);
+  const results = useGet<any>(resultsOf(test.id)).data, names = useNames(test.family);
   if (!results) return null;
   const verdict = conclusion(test, results, names);
   return <p class="why">From the test “<a href={`#/tests/${test.id}`}>{test.name}</a>”: <strong>{verdict.answer}.</strong> {verdict.text}</p>;

@@ -10,7 +10,7 @@ import { Inputs } from "./inputs";
 import { Act, ActionsHead, Answer, Dialog, Marked, Panel, Problem, Scroll, Waiting, When, type Mark } from "./parts";
 import { role, worst } from "./models";
 import { ByDay } from "./today";
-import { against, isOpen, latest, takesPart } from "./verdict";
+import { against, isOpen, latest, resultsOf, takesPart } from "./verdict";
 
 export function Model({ id }: { id: string }) {
   const path = `v1/algorithm-models/${encodeURIComponent(id)}`;
@@ -60,7 +60,7 @@ export function Model({ id }: { id: string }) {
 /** A model's last test, and what that shows against it: undefined while it is not known. A champion has been chosen all the same. */
 function useTest(m: any): { test: any; loss?: string } {
   const tests = useGet<any[]>("+v1/experiments").data, test = m && tests && latest(tests.filter((e) => takesPart(e, m.id)));
-  const results = useGet<any>(test ? `v1/experiments/${test.id}/results` : null).data;
+  const results = useGet<any>(test ? resultsOf(test.id) : null).data;
   return { test, loss: m?.registryStatus === "champion" || (tests && !test) ? "" : results && against(test, results, m.id) };
 }
 

@@ -63,10 +63,13 @@ export const share = (c: Count): number => c.positives / contacts(c);
 
 const add = (all: Count[]): Count => all.reduce((a, b) => ({ responses: a.responses + contacts(b), positives: a.positives + b.positives }), { responses: 0, positives: 0 });
 
+/** Standard errors of a change that is looked for at every day, by somebody who looks every day. */
+const zClear = 3.5;
+
 /** On how many of the last days, which come newest first, the share was another than before: the
  *  clearest change of all; 0 for none. Somebody looks every day, so it has to be very clear. */
 export function change(days: Count[], earlier: Count): { days: number; before: Count; since: Count } {
-  let found = { days: 0, before: earlier, since: earlier }, clearest = 3.5; // standard errors
+  let found = { days: 0, before: earlier, since: earlier }, clearest = zClear;
   for (let k = 1; k < days.length; k++) {
     const since = add(days.slice(0, k)), before = add([...days.slice(k), earlier]), n = contacts(since), m = contacts(before), all = share(add([since, before]));
     const z = Math.abs(share(since) - share(before)) / Math.sqrt(all * (1 - all) * (1 / n + 1 / m));
@@ -81,6 +84,27 @@ export function fellFrom(week: Count & { previous: Count }, last: Count, z: numb
   const all = add([week, week.previous]);
   const before = { responses: all.responses - contacts(last), positives: all.positives - last.positives, designEffect: week.designEffect };
   return before.responses > 0 && interval(last, z)[1] < interval(before, z)[0] / 2 ? before : undefined;
+}
+
+const noes = (c: Count): Count => ({ ...c, positives: contacts(c) - c.positives });
+
+/** The same for its share of noes. Where noes or impressions get lost, the yeses that remain look like a success. */
+export function roseFrom(week: Count & { previous: Count }, last: Count, z: number): Count | undefined {
+  const before = fellFrom({ ...noes(week), previous: noes(week.previous) }, noes(last), z);
+  return before && noes(before);
+}
+
+/** For how many of the last days, which come newest first, a lead of the whole test is in doubt: the leader
+ *  is surely behind, or the other has stopped getting yeses (`stopped`). A lead that only grows or shrinks is none of these. */
+export function turn(leader: Count[], other: Count[]): { days: number; stopped: boolean; leader: Count; other: Count } | undefined {
+  const sum = (of: Count[], from: number, to?: number): Count => ({ ...add(of.slice(from, to)), designEffect: of[0].designEffect });
+  for (let days = leader.length - 1; days > 0; days--) {
+    const a = sum(leader, 0, days), b = sum(other, 0, days), earlier = sum(other, days);
+    // Where the leader lacks its yeses too, they may come in a batch at night.
+    const half = interval(earlier, zClear)[0] / 2, stopped = !b.positives && interval(b, zClear)[1] < half && share(a) > half;
+    if (stopped || (share(a) < share(b) && differ(a, b, zClear))) return { days, stopped, leader: a, other: b };
+  }
+  return undefined;
 }
 
 /** Whether it is no chance that an offer has none of the last days' answers: its share of the week's would be

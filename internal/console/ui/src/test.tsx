@@ -8,14 +8,14 @@ import { Promote, Undo } from "./model-actions";
 import { stopped } from "./models";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { conclusion, disagreement, ends, isOpen, openTest, takesPart, useNames, variantName } from "./verdict";
+import { conclusion, disagreement, ends, isOpen, openTest, resultsOf, takesPart, useNames, variantName } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
 export const Test = ({ id }: { id: string }) => (/^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id) ? <Optimization id={id} /> : <Experiment id={id} />);
 
 function Experiment({ id }: { id: string }) {
   const path = `v1/experiments/${encodeURIComponent(id)}`;
-  const experiment = useGet<any>(path), results = useGet<any>(path + "/results?by=day");
+  const experiment = useGet<any>(path), results = useGet<any>(resultsOf(id));
   const e = experiment.data, r = results.data, names = useNames(e?.family ?? null);
   const family = useGet<any>(e?.family ? `v1/families/${encodeURIComponent(e.family)}` : null).data, unanswered = useUnanswered(e, family);
   if (!e) return experiment.error ? <Problem error={experiment.error} again={experiment.again} /> : <Waiting />;
@@ -28,8 +28,8 @@ function Experiment({ id }: { id: string }) {
       {unanswered && <p><em>{e.family}</em> has no champion: requests to the family get an error and no score.</p>}
       {isOpen(e) && <Stopped experiment={e} />}
       {e.promotion && !e.promotion.promoted ? <p class="quiet">Its winner was not promoted by itself: {e.promotion.reason}</p> : e.autoPromote && (isOpen(e) || e.status === "draft") && <p class="why">{automatic(e, r)}</p>}
-      <Panel title="Variants" note="how often each is accepted, with the range that chance explains" of={results}>{(d) => <Variants results={d} names={names} champion={family?.champion?.modelId} />}</Panel>
-      {r && <Days results={r} names={names} />}
+      <Panel title="Variants" note="how often each is accepted, with the range that chance explains" of={results}>{(d) => <Variants results={d} names={names} champion={family?.champion?.modelId} turned={verdict?.turned} />}</Panel>
+      {r && <Days results={r} names={names} turned={verdict?.turned} />}
     </div>
   );
 }
@@ -67,7 +67,7 @@ function period(e: any): string {
 
 interface Named { results: any; names: Map<string, string> }
 
-function Variants({ results, names, champion: now }: Named & { champion?: string }) {
+function Variants({ results, names, champion: now, turned }: Named & { champion?: string; turned?: boolean }) {
   const counted = results.variants.filter((v: any) => v.samples), trusted = !results.srm.warning && !results.mixedSplits;
   const fewOfChampion = results.variants.some((v: any) => v.variant === "__champion__" && v.insufficientData);
   const valued = results.variants.some((v: any) => v.value), late = results.variants.some((v: any) => v.late);
@@ -88,7 +88,7 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
               {valued && <td class="n strong">{v.samples ? amount(v.value.mean) : "–"}</td>}
               {valued && <td class="n">{v.value.anytime && [v.value.anytime.lower, v.value.anytime.upper].map((end) => (end > 0 ? "+" : "") + amount(end)).join(" to ")}</td>}
               {late && <td class="n">{v.late && <span>{num(v.late.positives)} <small>with them {pct(v.late.rate)}{v.late.mean !== 0 && `, value ${amount(v.late.mean)}`}</small></span>}</td>}
-              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : v.late?.warning ? "no, late answers could change it" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
+              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : v.late?.warning ? "no, late answers could change it" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `${turned ? "over the whole test" : "yes"}, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
             </tr>
           );
         })}</tbody>
@@ -102,13 +102,13 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
   );
 }
 
-function Days({ results, names }: Named) {
+function Days({ results, names, turned }: Named & { turned?: boolean }) {
   const days: any[] = [...(results.days ?? [])].reverse(); // newest first
   if (days.length < 2) return null;
   const lines = results.variants.map((v: any) => ({
     name: v.variant.startsWith("__") ? variantName(v.variant) : names.get(v.modelId) ?? v.variant, values: days.map((d) => { const of = d.variants.find((x: any) => x.variant === v.variant); return of?.samples ? of.rate : null; }),
   }));
-  return <section><h2>Accepted by day <small>days differ by chance; judge by the whole</small></h2><Lines what="accepted by day and variant" labels={days.map((d) => day(d.date))} lines={lines} /></section>;
+  return <section><h2>Accepted by day <small>{turned ? "the last days differ by more than chance explains" : "days differ by chance; judge by the whole"}</small></h2><Lines what="accepted by day and variant" labels={days.map((d) => day(d.date))} lines={lines} /></section>;
 }
 
 function Decide({ experiment: e, verdict, unanswered }: { experiment: any; verdict: any; unanswered: boolean }) {

@@ -3,7 +3,7 @@ import { h } from "preact";
 import { useGet, useGets } from "./api";
 import { plural } from "./format";
 import { Answer, Panel, Problem, Scroll, useRows, Waiting, When } from "./parts";
-import { conclusion, finding, mostResults, useNames } from "./verdict";
+import { conclusion, finding, mostResults, resultsOf, useNames } from "./verdict";
 
 interface Row { id: string; name: string; kind: string; state: string; running: boolean; at: string; item: any }
 
@@ -22,7 +22,7 @@ export function Tests() {
   const running = rows.filter((r) => r.running).length;
   const list = useRows(rows, (r) => `${r.name} ${r.kind} ${r.state}`, "a test");
   const begun = list.rows.filter((r) => r.kind === "experiment" && r.state !== "draft"), names = useNames();
-  const results = useGets(begun.map((r) => `v1/experiments/${r.id}/results`));
+  const results = useGets(begun.map((r) => resultsOf(r.id)));
   const verdicts = new Map(begun.map((r, i) => [r.id, results[i].data ? conclusion(r.item, results[i].data, names) : results[i].error && { answer: results[i].error!.message, decided: false }]));
   const optimized = list.rows.filter((r) => r.kind === "optimization");
   const lifts = useGets(optimized.slice(0, mostResults).map((r) => `v2/optimizations/${r.id}/results`));

@@ -7,9 +7,9 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { average, change, contacts, differ, fellFrom, interval, missed, share, together, type Count } from "./stats";
+import { average, change, contacts, differ, fellFrom, interval, missed, roseFrom, share, together, type Count } from "./stats";
 import { stopped, worst } from "./models";
-import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, type Conclusion } from "./verdict";
+import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, resultsOf, type Conclusion } from "./verdict";
 
 interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number; doubts?: Doubts }
 interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
@@ -21,17 +21,18 @@ interface Offers {
 /** What the first page begins with. */
 export const week = "v1/offers?days=7&limit=100", sinceYesterday = "v1/offers?days=2&limit=100&order=responses";
 
-interface Fall { offer: Offer; before: Count; since: Count }
+interface Fall { offer: Offer; before: Count; since: Count; ofNoes: boolean }
 
 const same = (a: Offer, b: Offer): boolean => a.offerId === b.offerId && a.categoryId === b.categoryId;
 
-/** The offers that have stopped working. The share of a week hides that for days. */
+/** The offers whose yeses or noes have stopped. The share of a week hides that for days. */
 function useFalls(): Fall[] {
   const all = useGet<Offers>(week).data, last = useGet<Offers>(sinceYesterday).data;
   if (!all || !last) return [];
   return all.data.flatMap((offer) => {
-    const since = last.data.find((o) => same(o, offer)), before = since && fellFrom(offer, since, together(all.pagination.total));
-    return since && before ? [{ offer, before, since }] : [];
+    const since = last.data.find((o) => same(o, offer)), z = together(all.pagination.total);
+    const before = since && (fellFrom(offer, since, z) ?? roseFrom(offer, since, z));
+    return since && before ? [{ offer, before, since, ofNoes: share(since) > share(before) }] : [];
   });
 }
 
@@ -168,7 +169,7 @@ function moved(o: Offer, all: Offers) {
 
 function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   const fall = falls.find((f) => same(f.offer, o));
-  if (fall) return `fell to ${pct(share(fall.since))} since yesterday`;
+  if (fall) return `${fall.ofNoes ? "rose" : "fell"} to ${pct(share(fall.since))} since yesterday`;
   // Doubts matter where they could move the rate out of its range.
   const d = o.doubts, n = contacts(o);
   if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";
@@ -191,8 +192,9 @@ function Needs() {
   const open = ["active", "paused"].flatMap((status) => (experiments.data ?? []).filter((e) => e.status === status)), checked = open.slice(0, mostResults);
   const live: any[] = (optimizations.data?.optimizations ?? []).filter((o: any) => o.status === "live");
   const lifts = useGets(live.slice(0, mostResults).map((o) => `v2/optimizations/${o.id}/results`));
-  const results = useGets(checked.map((e) => `v1/experiments/${e.id}/results`));
-  const lately = useGet(sinceYesterday), needs: Need[] = ofFalls(useFalls());
+  const results = useGets(checked.map((e) => resultsOf(e.id)));
+  const lately = useGet(sinceYesterday), falls = useFalls();
+  const needs = [false, true].flatMap((ofNoes) => ofFalls(falls.filter((f) => f.ofNoes === ofNoes)));
   const members: any[] = (families.data ?? []).flatMap((f) => f.members.map((m: any) => ({ ...m, family: f.family })));
   const names = new Map<string, string>(members.map((m) => [m.modelId, members.some((o) => o.name === m.name && o.modelId !== m.modelId) ? `${m.name} (${m.family})` : m.name]));
   const later = (alerts.data ?? []).filter((a) => !due(a));
@@ -227,10 +229,10 @@ function Needs() {
 /** One entry for all: a broken feed makes many offers fall. */
 function ofFalls(falls: Fall[]): Need[] {
   if (!falls.length) return [];
-  const { offer, before, since } = falls[0], many = falls.length > 1;
+  const { offer, before, since, ofNoes } = falls[0], many = falls.length > 1;
   return [{
     mark: "warning", title: falls.length > 3 ? plural(falls.length, "offer") : list(falls.map((f) => f.offer.name)),
-    text: `Since yesterday ${pct(share(since))} of ${num(contacts(since))} were a yes, before it was ${pct(share(before))}.${many ? ` The figures are of ${offer.name}.` : ""} Check that the offer works and that its yeses arrive.`,
+    text: `Since yesterday ${pct(share(since))} of ${num(contacts(since))} were a yes, before it was ${pct(share(before))}.${many ? ` The figures are of ${offer.name}.` : ""} Check that ${ofNoes ? "its noes or impressions arrive" : "the offer works and that its yeses arrive"}.`,
   }];
 }
 

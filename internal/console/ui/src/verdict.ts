@@ -1,8 +1,8 @@
 // What a test has shown, in a sentence. It follows the interval that holds however often somebody
 // looks, so a verdict does not flicker and may be acted on at any time.
 import { useGet } from "./api";
-import { amount, days, list, num, pct, plural, points, signed } from "./format";
-import { liftRange, sure } from "./stats";
+import { amount, day, days, list, num, pct, plural, points, signed } from "./format";
+import { liftRange, share, sure, turn } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
 
@@ -23,7 +23,10 @@ export const isOpen = (e: any): boolean => e.status === "active" || e.status ===
 /** Of the tests that have started, the last one. */
 export const latest = (tests: any[]): any => tests.filter((e) => e.startedAt).sort((a, b) => b.startedAt.localeCompare(a.startedAt))[0];
 
-export interface Conclusion { answer: string; text: string; winner?: any; decided: boolean; broken?: boolean; harmful?: boolean }
+/** A verdict needs the days too. */
+export const resultsOf = (id: string): string => `v1/experiments/${encodeURIComponent(id)}/results?by=day`;
+
+export interface Conclusion { answer: string; text: string; winner?: any; decided: boolean; broken?: boolean; harmful?: boolean; turned?: boolean }
 
 export const variantName = (v: string): string => (v === "__champion__" ? "Champion" : v === "__holdout__" ? "Holdout" : v);
 
@@ -55,6 +58,24 @@ export function against(e: any, r: any, modelId: string): string {
   return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
 }
 
+/** What to say instead of a verdict that the last days contradict. Days have all answers: those from before a
+ *  change of the split are left out here, and where a few customers gave many, the days say nothing. */
+function contradicted(e: any, r: any, leader: any, other: any, name: (v: any) => string): Conclusion | undefined {
+  if ([leader, other].some((v) => v.excess > v.samples / 20)) return undefined;
+  const counted: any[] = (r.days ?? []).filter((d: any) => !r.countedSince || d.date > r.countedSince.slice(0, 10));
+  const [a, b] = [leader, other].map((v) => counted.map((d) => {
+    const of = d.variants.find((x: any) => x.variant === v.variant);
+    return { responses: of?.samples ?? 0, positives: of?.positives ?? 0, designEffect: v.designEffect };
+  }));
+  const t = turn(a, b);
+  if (!t) return undefined;
+  const since = day(counted[t.days - 1].date);
+  return {
+    answer: `Not decided: ${t.stopped ? `${name(other)} has had no yes` : `${name(leader)} leads over the whole test, but is behind`} since ${since}`, decided: false, broken: isOpen(e), turned: true,
+    text: `Since then ${name(leader)} has ${pct(share(t.leader))} of ${plural(t.leader.responses, "answer")}, and ${name(other)} ${pct(share(t.other))} of ${num(t.other.responses)}. Check that both work and that their yeses arrive. Then start a new test.`,
+  };
+}
+
 export function conclusion(e: any, r: any, names: Map<string, string>): Conclusion {
   const over = e.status === "completed" || e.status === "archived", stop = over ? "" : ", and you may stop";
   const champion = r.variants.find((v: any) => v.variant === "__champion__");
@@ -73,6 +94,9 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   const yesesOnly = champion?.value ? "" : " This counts yeses, not what they are worth.";
   const doubted = challengers.filter((v: any) => v.late?.warning);
   const others = (vs: any[]): string => vs.map((v) => ` ${name(v)} ${disagreement(v)}.`).join("") + (lost.length ? ` ${are(lost)} worse than the champion.` : "");
+  const allLost = lost.length > 0 && lost.length === challengers.length;
+  const turned = won ? contradicted(e, r, won, champion, name) : allLost && lost.map((v: any) => contradicted(e, r, champion, v, name)).find(Boolean);
+  if (turned) return turned;
   if (won) {
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
@@ -95,7 +119,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
       text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? " Decide by what matters to you. The page of a model has “Make champion”." : " Let it run if the value matters to you."),
     };
   }
-  if (lost.length && lost.length === challengers.length) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + earned(lost) + yesesOnly, decided: true, winner: champion };
+  if (allLost) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + earned(lost) + yesesOnly, decided: true, winner: champion };
   if (lost.length) {
     return {
       answer: `${are(lost)} worse than the champion`, decided: false, harmful: true,

@@ -229,9 +229,8 @@ state("an offer whose noes get lost does not stand out", async ({ page, api, say
   const answers = (offerId, n, rate, ago) => times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() }));
   for (const of of [["loan", 200, 10, 4], ["loan", 50, 100, 0], ["card", 500, 12, 4], ["card", 500, 12, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });
   await page.reload();
-  const text = await says("today", /What works[^]*loan/);
+  const text = await says("today", /Needs attention\s+[Ll]oan\s+Since yesterday 100\.0\s% of 50 were a yes, before it was 10\.0\s%\. Check that its noes/, /loan rose to 100\.0\s% since yesterday/);
   assert.doesNotMatch(text, /loan stands out|shown seldom/);
-  await says("", /Needs attention\s+[Ll]oan\s+Since yesterday 100\.0\s% of 50 were a yes, before it was 10\.0\s%\. Check that its noes/, /loan rose to 100\.0\s% since yesterday/);
 });
 
 state("a test may not be stopped when one variant gets no yes any more", async ({ page, api, says }) => {

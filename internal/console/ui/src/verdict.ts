@@ -72,7 +72,7 @@ function contradicted(e: any, r: any, leader: any, other: any, name: (v: any) =>
   const since = day(counted[t.days - 1].date);
   return {
     answer: `Not decided: ${t.stopped ? `${name(other)} has had no yes` : `${name(leader)} leads over the whole test, but is behind`} since ${since}`, decided: false, broken: isOpen(e), turned: true,
-    text: `Since then ${name(leader)} has ${pct(share(t.leader))} of ${plural(t.leader.responses, "answer")}, and ${name(other)} ${pct(share(t.other))} of ${num(t.other.responses)}. Check that both work and that their yeses arrive. Then start a new test.`,
+    text: `From ${since} on, ${name(leader)} has ${pct(share(t.leader))} of ${plural(t.leader.responses, "answer")}, and ${name(other)} ${pct(share(t.other))} of ${num(t.other.responses)}. Check that both work and that their yeses arrive. Then start a new test.`,
   };
 }
 

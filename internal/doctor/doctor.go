@@ -41,7 +41,7 @@ var symptoms = []symptom{
 	{"praetor_other_cluster", above(0), Ailment{"two-clusters", "a node has this one as a member of another cluster", "the node's log says which; find out which nodes have your data, and stop the others"}},
 	{"praetor_replica_diverged", above(0), Ailment{"praetorreplicadiverged", "the node's state differs from that of most nodes", "replace the node"}},
 	{"praetor_disk_full", above(0), Ailment{"praetordiskfull", "the disk is full: no writes", "make room; the node goes on by itself"}},
-	{"praetor_disk_free_bytes", func(v float64, m client.NodeMetrics) bool { return v < 0.15*m["praetor_disk_bytes"] }, Ailment{"praetordiskfull", "less than 15 % of the disk is free", "make room before a tenth is left: writes stop there"}},
+	{"praetor_disk_free_bytes", func(v float64, m client.NodeMetrics) bool { return v < 0.15*m["praetor_disk_bytes"] }, Ailment{"praetordiskfull", "less than 15 % of the disk is free", "make room: writes stop when a tenth is left, or 512 MiB if that is less"}},
 	{"praetor_backup_failing", above(0), Ailment{"praetorbackupfails", "the last backup failed", "the node's log says why; it is tried again every minute"}},
 	{"praetor_backup_timestamp_seconds", func(v float64, m client.NodeMetrics) bool {
 		return v > 0 && float64(time.Now().Unix())-v > 2*m["praetor_backup_interval_seconds"]

@@ -45,6 +45,8 @@ type logClock struct {
 	agreed atomic.Int64 // what a majority of the clocks agree on; 0: not known
 	wrong  atomic.Bool  // this node's clock is not one of them
 	skew   atomic.Int64 // this node's clock less agreed; alone: less base
+
+	outvoted atomic.Bool // wrong, as of the last time that a majority agreed
 }
 
 func newLogClock(wall func() time.Time) *logClock {
@@ -71,6 +73,9 @@ func (n *Node) Now() int64 {
 	}
 	return n.clock.wall().UnixMilli()
 }
+
+// ClockWrong reports whether the last majority of clocks that agreed had another time than this node.
+func (n *Node) ClockWrong() bool { return n.clock.outvoted.Load() }
 
 // Steady returns the present time as lifetimes are measured: see Entry.
 func (n *Node) Steady() int64 { return logtime.Moment{At: n.Now(), Steps: n.fsm.steps.Load()}.Steady() }
@@ -123,6 +128,7 @@ func (n *Node) compareClocks(ctx context.Context) {
 	}
 	n.clock.skew.Store(own - at)
 	wrong := voters > 1 && logtime.Apart(own, at)
+	n.clock.outvoted.Store(wrong)
 	switch before := n.clock.wrong.Swap(wrong); {
 	case wrong && !before:
 		n.log.Error().Stringer("ahead", millis(own-at)).

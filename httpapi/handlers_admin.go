@@ -24,7 +24,7 @@ func (s *Server) createKey(rq *request) error {
 		"role": set(&role, oneOf(d, "service", "viewer", "editor", "admin")),
 		"expiresAt": d.unlessNull(func() {
 			at, ok := d.time()
-			if ok && at <= decision.TimeOf(s.now()) {
+			if ok && at <= s.clusterTime() {
 				d.wrongf("must be in the future, got %s", at)
 			}
 			expires = at
@@ -54,7 +54,7 @@ func (s *Server) revokeKey(rq *request) error {
 }
 
 func (s *Server) madeByKey(rq *request) error {
-	return rq.answer(s.engine.Notifications.MadeBy(rq.ctx, rq.tenant(), rq.param(), decision.TimeOf(s.now())))
+	return rq.answer(s.engine.Notifications.MadeBy(rq.ctx, rq.tenant(), rq.param(), s.clusterTime()))
 }
 
 func (s *Server) listTenants(rq *request) error {

@@ -7,7 +7,6 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/praetor-engine/praetor/api"
-	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/experiment"
 	"github.com/praetor-engine/praetor/internal/jsontext"
 )
@@ -102,7 +101,7 @@ func (d *decoder) percent() float64 { return d.between("a percentage", 0, 100)()
 // assignment says which variant a customer gets, and counts the customer as
 // assigned.
 func (s *Server) assignment(rq *request) error {
-	a, err := s.engine.Experiments.Assignment(rq.tenant(), rq.about, alias(rq.query.Peek("customerId")), decision.TimeOf(s.now()))
+	a, err := s.engine.Experiments.Assignment(rq.tenant(), rq.about, alias(rq.query.Peek("customerId")), s.clusterTime())
 	if err != nil {
 		return err
 	}
@@ -120,7 +119,7 @@ func (s *Server) experimentResults(rq *request) error {
 	if err != nil {
 		return err
 	}
-	r, err := s.engine.Experiments.Results(rq.tenant(), rq.about, decision.TimeOf(s.now()))
+	r, err := s.engine.Experiments.Results(rq.tenant(), rq.about, s.clusterTime())
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func (s *Server) modelMonitoring(rq *request) error {
 	if err != nil {
 		return err
 	}
-	return rq.answer(s.engine.Monitoring.Report(rq.tenant(), rq.param(), days, decision.TimeOf(s.now())))
+	return rq.answer(s.engine.Monitoring.Report(rq.tenant(), rq.param(), days, s.clusterTime()))
 }
 
 // monitoringOfAll answers with what each model did in the last days.
@@ -32,7 +32,7 @@ func (s *Server) monitoringOfAll(rq *request) error {
 	if err != nil {
 		return err
 	}
-	all, err := s.engine.Monitoring.ReportAll(rq.tenant(), days, decision.TimeOf(s.now()))
+	all, err := s.engine.Monitoring.ReportAll(rq.tenant(), days, s.clusterTime())
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (s *Server) listAlerts(rq *request) error {
 	default:
 		f.State = monitoring.AlertState(state)
 	}
-	l, err := s.engine.Monitoring.Alerts(rq.tenant(), f, p, decision.TimeOf(s.now()))
+	l, err := s.engine.Monitoring.Alerts(rq.tenant(), f, p, s.clusterTime())
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"github.com/valyala/fasthttp"
 
-	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/offers"
 )
 
@@ -37,7 +36,7 @@ func (s *Server) listOffers(rq *request) error {
 		return err
 	}
 	q.Order = offers.Order(order)
-	r, err := s.engine.Monitoring.Offers(rq.tenant(), q, p, decision.TimeOf(s.now()))
+	r, err := s.engine.Monitoring.Offers(rq.tenant(), q, p, s.clusterTime())
 	if err != nil {
 		return err
 	}

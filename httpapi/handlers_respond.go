@@ -34,7 +34,7 @@ func (s *Server) respond(rq *request) error {
 		in.IdempotencyKey, w.IdempotencyKey, w.Fingerprint = w.IdempotencyKey, "", 0
 	}
 	identify(mem.inputs)
-	results, receipt, err := s.engine.Outcomes.Respond(rq.ctx, w, decision.TimeOf(s.now()), mem.inputs, mem.results[:0])
+	results, receipt, err := s.engine.Outcomes.Respond(rq.ctx, w, s.clusterTime(), mem.inputs, mem.results[:0])
 	mem.results = results
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func (s *Server) respondBulk(rq *request) error {
 	if len(mem.inputs) > 0 {
 		rq.shareKey()
 		identify(mem.inputs)
-		results, receipt, err := s.engine.Outcomes.Respond(rq.ctx, rq.write(), decision.TimeOf(s.now()), mem.inputs, mem.results[:0])
+		results, receipt, err := s.engine.Outcomes.Respond(rq.ctx, rq.write(), s.clusterTime(), mem.inputs, mem.results[:0])
 		mem.results = results
 		if err != nil {
 			return err

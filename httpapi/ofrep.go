@@ -126,7 +126,7 @@ func (s *Server) serveFlag(rq *request, id string) (f flag) {
 	}
 	if f.err == nil {
 		f.cell = rq.serve.cell(f.optimizer.Plan.Space)
-		f.served = f.optimizer.Serve(rq.serve.visitor, f.cell, decision.TimeOf(s.now()))
+		f.served = f.optimizer.Serve(rq.serve.visitor, f.cell, s.clusterTime())
 	}
 	return f
 }
@@ -158,7 +158,7 @@ func (rq *request) appendFlag(dst []byte, key string, f *flag) []byte {
 	dst = jsontext.AppendNumber(strconv.AppendBool(dst, v.Holdout), "propensity", v.Propensity)
 	if o.PublicServe {
 		dst = append(dst, `,"reward_token":"`...)
-		dst = append(rq.server.engine.Optimizations.AppendRewardToken(dst, o, rq.serve.visitor, decision.TimeOf(rq.server.now())), '"')
+		dst = append(rq.server.engine.Optimizations.AppendRewardToken(dst, o, rq.serve.visitor, rq.server.clusterTime()), '"')
 	}
 	return append(dst, '}', '}')
 }

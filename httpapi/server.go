@@ -58,7 +58,7 @@ type Server struct {
 	tls          *tls.Config         // nil: none
 	certificates *certificate.Source // nil: none
 	limiters     map[Class]*limiter
-	now          func() time.Time // for rate limits and outcome times
+	now          func() time.Time // this node's clock; see clusterTime
 
 	fast      *fasthttp.Server
 	router    router
@@ -110,6 +110,15 @@ func (s *Server) Open(eng *engine.Engine) {
 func (s *Server) open(g gate) {
 	s.gate = g
 	s.opened.Store(true)
+}
+
+// clusterTime is the time of outcomes, events and reports: this node's clock, unless most nodes have
+// another time. Decisions use the node's clock in any case, as their windows end by it.
+func (s *Server) clusterTime() decision.Time {
+	if s.engine.Node.ClockWrong() {
+		return decision.Time(s.engine.Node.Now())
+	}
+	return decision.TimeOf(s.now())
 }
 
 // Certificates are those of the API; nil: it has none.

@@ -26,7 +26,7 @@ func (s *Server) ingest(rq *request, rewards bool) error {
 	}
 	w := rq.write()
 	keyEvents(events, &w)
-	r, receipt, err := s.engine.Optimizations.Ingest(rq.ctx, w, rewards, events, decision.TimeOf(s.now()))
+	r, receipt, err := s.engine.Optimizations.Ingest(rq.ctx, w, rewards, events, s.clusterTime())
 	if err != nil {
 		return err
 	}

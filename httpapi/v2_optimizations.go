@@ -191,7 +191,7 @@ func (s *Server) optimizationResults(rq *request) error {
 		answer.Late = &api.LateRewards{Treated: l.Treated, Holdout: l.Holdout, Warning: l.Many()}
 	}
 	if by != "" {
-		answer.Days = dayResults(&r, decision.TimeOf(s.now()))
+		answer.Days = dayResults(&r, s.clusterTime())
 	}
 	if r.Trained != nil {
 		answer.Importance = map[string]float64{}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/optimizations"
 )
@@ -62,7 +61,7 @@ func (s *Server) pageReward(rq *request) error {
 	}, "token"); err != nil {
 		return err
 	}
-	now := decision.TimeOf(s.now())
+	now := s.clusterTime()
 	event, err := s.engine.Optimizations.PageReward(rq.tenant(), rq.about, token, value, now)
 	if err != nil {
 		return err

@@ -64,7 +64,7 @@ func (s *Server) serveFrom(rq *request, id string) error {
 	}
 	m := &rq.serve
 	cell := m.cell(o.Plan.Space)
-	served := o.Serve(m.visitor, cell, decision.TimeOf(s.now()))
+	served := o.Serve(m.visitor, cell, s.clusterTime())
 	if !m.dryRun {
 		receipt, err := s.engine.Optimizations.Expose(&o, served, m.visitor, cell)
 		if err != nil {
@@ -72,7 +72,7 @@ func (s *Server) serveFrom(rq *request, id string) error {
 		}
 		rq.wrote(receipt)
 	}
-	rq.out = rq.appendServed(rq.out, &o, served, decision.TimeOf(s.now()))
+	rq.out = rq.appendServed(rq.out, &o, served, s.clusterTime())
 	return nil
 }
 

@@ -6753,7 +6753,7 @@ components:
         leader: {type: string, description: id of the leader; empty when none is known}
         term: {type: integer, format: int64}
         appliedIndex: {type: integer, format: int64}
-        logLevel: {type: integer, maximum: 255, description: "the lowest level that a build needs to start with the cluster's data; a rollback to such a build is possible"}
+        logLevel: {type: integer, maximum: 255, description: "the lowest level that a build needs to start with the cluster's data; a rollback to a build of that level is possible"}
         nodes:
           type: array
           items: {$ref: "#/components/schemas/ClusterNode"}

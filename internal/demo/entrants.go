@@ -93,7 +93,7 @@ const (
 )
 
 // refuseRealModels returns an error if the tenant has a model that the demo did not make. Many of
-// the demo's outcomes name no model, and such an outcome teaches all.
+// the demo's outcomes name no model, and these teach all models.
 func refuseRealModels(ctx context.Context, c *client.Client) error {
 	for m, err := range c.Models.All(ctx) {
 		if err != nil {

@@ -51,7 +51,7 @@ type Config struct {
 	// Worker is the ML worker that grows the trees of gradient boosted models;
 	// without a URL they cannot be trained here.
 	Worker mlclient.Config
-	// TrainWorkers is how many trainings run at a time on this node.
+	// TrainWorkers is how many trainings run at a time on this node. As many more may read from PostgreSQL.
 	TrainWorkers int
 	// MaxMemory is what the process may take, in bytes; 0: no limit is known.
 	MaxMemory int64

@@ -71,7 +71,7 @@ type Runner struct {
 	Patience time.Duration
 	// Owner returns the tenant whose turns a tenant uses: that of a sandbox, else itself.
 	Owner func(tenant string) string
-	// ordinal tells a tenant from a deleted one with its id, whose jobs may still be here.
+	// ordinal distinguishes a tenant from a deleted one with its id, whose jobs may still be here.
 	ordinal func(tenant string) uint32
 }
 

@@ -37,11 +37,12 @@ CONCURRENT := ./actors/... ./cluster/... ./httpapi/... ./snapshot/... ./internal
   ./internal/summaries/... ./internal/decisionlog/... ./internal/endpoint/... ./internal/mlclient/... ./internal/warehouse/postgres/... ./internal/part/...
 SHARED := ./internal/learn/... ./internal/evidence/... ./internal/experiment/... ./internal/monitor/...
 FUZZTIME ?= 10s
+FUZZ ?= $(shell git grep '^func Fuzz' -- '*_test.go' | sed -E 's|/[^/]*:func ([A-Za-z0-9_]+).*|:\1|')
 # Of `make vulncheck`: the database, or a directory with its OSV files.
 VULNDB ?= https://vuln.go.dev
 
 .DEFAULT_GOAL := help
-.PHONY: help build run cluster demo coming-from test race fuzz lint release bench bench-quick peers rolling chaos chaos-brief parity adaptive regret policies learners mlworker clean
+.PHONY: help build run cluster demo coming-from test race fuzz fuzz-list lint release bench bench-quick peers rolling chaos chaos-brief parity adaptive regret policies learners mlworker clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -69,12 +70,13 @@ race: ## run the tests of the concurrent packages under the race detector
 	CGO_ENABLED=1 $(GO) test -race -timeout 30m $(CONCURRENT)
 	CGO_ENABLED=1 $(GO) test -race -run Concurrent $(SHARED)
 
-fuzz: ## run every fuzz test for FUZZTIME (10s) each
-	@set -e; for pkg in $$($(GO) list ./...); do \
-	  for f in $$($(GO) test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
-	    echo "$$pkg $$f"; $(GO) test -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) $$pkg; \
-	  done; \
+fuzz: ## run every fuzz test for FUZZTIME (10s) each, or those in FUZZ (PACKAGE:NAME ...)
+	@set -e; for t in $(FUZZ); do \
+	  echo "$$t"; $(GO) test -run '^$$' -fuzz "^$${t#*:}$$" -fuzztime $(FUZZTIME) "./$${t%:*}"; \
 	done
+
+fuzz-list: ## list the fuzz tests, as FUZZ takes them
+	@printf '%s\n' $(FUZZ)
 
 lint: $(TOOLS)/staticcheck $(TOOLS)/deadcode ## gofmt, go vet, staticcheck, functions that nothing calls
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$unformatted" ]; then echo "not gofmt-ed:"; echo "$$unformatted"; exit 1; fi

@@ -33,11 +33,13 @@ type State struct {
 const (
 	stateSection = "cluster"
 	stepsSection = "cluster-steps"
-	levelSection = "cluster-level"
 
 	stateVersion = 2
 	maxStateSize = 16 << 20
 )
+
+// LevelSection is the section with the level, for those who read a backup as a stream.
+const LevelSection = "cluster-level"
 
 // Write writes the state into a snapshot.
 func (s *State) Write(w *snapshot.Writer) error {
@@ -55,7 +57,7 @@ func (s *State) Write(w *snapshot.Writer) error {
 	if s.Level <= logentry.FirstLevel {
 		return nil
 	}
-	return write(levelSection, []byte{s.Level})
+	return write(LevelSection, []byte{s.Level})
 }
 
 // ReadState reads what Write wrote.
@@ -77,16 +79,28 @@ func ReadState(src *snapshot.Source) (s State, err error) {
 			return s, fmt.Errorf("section %s: %w", stepsSection, r.Close())
 		}
 	}
-	switch b, err := readSection(src, levelSection, 1); {
+	switch b, err := readSection(src, LevelSection, 1); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return s, err
 	case len(b) != 1:
-		return s, fmt.Errorf("section %s: got %d bytes, want 1", levelSection, len(b))
+		return s, fmt.Errorf("section %s: got %d bytes, want 1", LevelSection, len(b))
 	default:
 		s.Level = b[0]
 	}
 	return s, nil
+}
+
+// CheckLevel refuses a snapshot or a backup that a build of a level cannot start from.
+func CheckLevel(read func(section string) (string, error), has uint8) error {
+	level, err := read(LevelSection)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if level != "" && level[0] > has {
+		return fmt.Errorf("the state needs level %d, this build has level %d; use a build of the newer level", level[0], has)
+	}
+	return err
 }
 
 // readSection reads a section of a known size.

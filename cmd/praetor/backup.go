@@ -17,6 +17,7 @@ import (
 
 	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/cluster"
+	"github.com/praetor-engine/praetor/cluster/datadir"
 	"github.com/praetor-engine/praetor/internal/app"
 	"github.com/praetor-engine/praetor/internal/durable"
 	"github.com/praetor-engine/praetor/internal/objectstore"
@@ -136,7 +137,7 @@ func readBackup(ctx context.Context, location string, read func(io.Reader) (*sna
 
 func verifyBackup(ctx context.Context, env *environment, path string) error {
 	read, copies := map[string]*strings.Builder{}, map[string]io.Writer{}
-	for _, name := range state.ModelSections {
+	for _, name := range append(state.ModelSections[:], datadir.LevelSection) {
 		read[name] = new(strings.Builder)
 		copies[name] = read[name]
 	}
@@ -144,7 +145,7 @@ func verifyBackup(ctx context.Context, env *environment, path string) error {
 	if err != nil {
 		return err
 	}
-	if err := state.CheckModels(func(name string) (string, error) { return read[name].String(), nil }); err != nil {
+	if err := checkState(func(name string) (string, error) { return read[name].String(), nil }); err != nil {
 		return fmt.Errorf("%s: every file as written, but %w", path, err)
 	}
 	fmt.Fprintf(env.out, "%s: term %d, index %d, %d bytes, every file as written, every model can be loaded\n", path, m.Term, m.Index, m.Size())
@@ -175,7 +176,13 @@ func (c *restoreCommand) Run(ctx context.Context, env *environment) error {
 		how = "as a cluster of one node; for several nodes, restore with --peers on each"
 	}
 	fmt.Fprintf(env.out, "%s: restored up to log index %d; start it with praetor serve --data %[1]s --node-id %[3]s %s\n", c.Data, m.Index, c.NodeID, how)
-	return nil
+	dirs, err := snapshot.Find(c.Data)
+	for _, dir := range dirs { // only a warning: the directory is good for a newer build
+		if err := checkSnapshot(dir, checkLevel); err != nil {
+			fmt.Fprintf(env.err, "warning: this build cannot start from %s: %v\n", c.Data, err)
+		}
+	}
+	return err
 }
 
 type backupsCommand struct {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	logcommand "github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/objectstore"
 	"github.com/praetor-engine/praetor/internal/objectstore/s3test"
 	"github.com/praetor-engine/praetor/snapshot"
@@ -18,6 +20,12 @@ import (
 
 // backupBytes is a small backup.
 func backupBytes(t *testing.T) []byte {
+	t.Helper()
+	return backupWith(t, map[string]string{})
+}
+
+// backupWith is a small backup with more sections.
+func backupWith(t *testing.T, sections map[string]string) []byte {
 	t.Helper()
 	store, err := snapshot.Open(t.TempDir(), snapshot.Options{})
 	if err != nil {
@@ -31,7 +39,8 @@ func backupBytes(t *testing.T) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, form := range map[string]string{"registry": string(registry), "models": "\x02\x00"} {
+	sections["registry"], sections["models"] = string(registry), "\x02\x00"
+	for name, form := range sections {
 		section := w.Section(name)
 		if _, err := io.WriteString(section, form); err != nil {
 			t.Fatal(err)
@@ -177,5 +186,25 @@ func TestSaveEndsWhenNothingArrives(t *testing.T) {
 	code, _, errs := command(t, "snapshot save --timeout 20ms --url "+engine.URL+" "+filepath.Join(dir, "b.backup"))
 	if left, _ := os.ReadDir(dir); code != exitFailed || !strings.Contains(errs, "--timeout") || len(left) != 0 {
 		t.Errorf("got exit code %d, %s, the files %v, want a failure that names --timeout, and no file", code, errs, left)
+	}
+}
+
+// Before a rollback people check a backup with the older build, which cannot start from it.
+func TestABackupOfAHigherLevel(t *testing.T) {
+	clearEnvironment(t)
+	for level, known := range map[byte]bool{logcommand.Level: true, logcommand.Level + 1: false} {
+		file, data := filepath.Join(t.TempDir(), "b.backup"), t.TempDir()
+		noMembers := "\x02" + strings.Repeat("\x00", 9)
+		if err := os.WriteFile(file, backupWith(t, map[string]string{"cluster": noMembers, "cluster-level": string([]byte{level})}), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, args := range [][]string{{"verify", file}, {"restore", file, "--data", data}, {"verify", data}} {
+			var out, errs bytes.Buffer
+			code := run(t.Context(), append([]string{"snapshot"}, args...), &environment{out: &out, err: &errs})
+			named := strings.Contains(errs.String(), fmt.Sprintf("needs level %d, this build has level %d", level, logcommand.Level))
+			if wantOK := known || args[0] == "restore"; (code == exitOK) != wantOK || named == known {
+				t.Errorf("level %d, %s: got exit code %d, %s%s", level, args, code, &out, &errs)
+			}
+		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/praetor-engine/praetor/cluster/datadir"
+	logcommand "github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/objectstore"
 	"github.com/praetor-engine/praetor/internal/state"
@@ -93,18 +95,34 @@ func (c *verifyCommand) Run(ctx context.Context, env *environment) error {
 		if err := snapshot.Verify(dir); err != nil {
 			return err
 		}
-		src, err := snapshot.OpenDir(dir)
-		if err != nil {
-			return err
-		}
-		err = state.CheckModels(state.Sections(src))
-		if err = errors.Join(err, src.Close()); err != nil {
+		if err := checkSnapshot(dir, checkState); err != nil {
 			return fmt.Errorf("%s: every file is as written, but %w", dir, err)
 		}
 		fmt.Fprintf(env.out, "%s: every file is as written, every model can be loaded\n", dir)
 	}
 	return nil
 }
+
+// sections reads the sections of a snapshot or a backup.
+type sections = func(name string) (string, error)
+
+func checkSnapshot(dir string, check func(sections) error) error {
+	src, err := snapshot.OpenDir(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(check(state.Sections(src)), src.Close())
+}
+
+// checkState says why a node of this build could not start from a snapshot, or serve a model of it.
+func checkState(read sections) error {
+	if err := checkLevel(read); err != nil {
+		return err
+	}
+	return state.CheckModels(read)
+}
+
+func checkLevel(read sections) error { return datadir.CheckLevel(read, logcommand.Level) }
 
 type replayCommand struct {
 	Data string `arg:"" type:"path" help:"The data directory of a node that is stopped."`

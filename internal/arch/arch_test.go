@@ -161,7 +161,7 @@ var may = map[string][]string{
 	"internal/moving":           {"client"},
 	"internal/completion":       {},
 	"internal/evaluate/offline": {"internal/decision", "internal/engine/registry", "internal/evaluate", "internal/evaluate/logged"},
-	"cmd/praetor":               {"internal/durable", "client", "internal/assistant", "internal/completion", "internal/doctor", "internal/importing", "internal/moving", "internal/evaluate/", "cluster", "snapshot", "internal/app", "internal/decision", "internal/demo", "internal/engine/core", "internal/engine/registry", "internal/machine", "internal/evaluate", "internal/historyfile", "internal/lakerows", "internal/objectstore", "internal/state"},
+	"cmd/praetor":               {"internal/durable", "client", "internal/assistant", "internal/completion", "internal/doctor", "internal/importing", "internal/moving", "internal/evaluate/", "cluster", "cluster/datadir", "snapshot", "internal/app", "internal/command", "internal/decision", "internal/demo", "internal/engine/core", "internal/engine/registry", "internal/machine", "internal/evaluate", "internal/historyfile", "internal/lakerows", "internal/objectstore", "internal/state"},
 	"internal/arch":             {},
 	"bench":                     {"bench/chart", "bench/generator", "bench/nodes", "bench/peers", "bench/rawraft", "bench/results", "cluster", "httpapi", "internal/app", "client", "internal/decision", "internal/engine", "internal/machine", "internal/simulator", "snapshot"},
 	// What looks at nodes from outside knows nothing of what is in them.

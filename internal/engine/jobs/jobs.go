@@ -13,6 +13,6 @@ type Jobs struct {
 // New returns the jobs of a node.
 func New(on *core.Core, runner *Runner) *Jobs {
 	runner.Owner = on.Owner
-	runner.ordinal = func(tenant string) uint32 { return on.Machine.Directory.Tenants()[tenant].Ordinal }
+	runner.tenants = on.Machine.Directory.Tenants
 	return &Jobs{Core: on, Runner: runner}
 }

@@ -71,8 +71,9 @@ type Runner struct {
 	Patience time.Duration
 	// Owner returns the tenant whose turns a tenant uses: that of a sandbox, else itself.
 	Owner func(tenant string) string
-	// ordinal distinguishes a tenant from a deleted one with its id, whose jobs may still be here.
-	ordinal func(tenant string) uint32
+	// tenants returns nil while the node installs a snapshot. The ordinal distinguishes a tenant from
+	// a deleted one with its id, whose jobs may still be here.
+	tenants func() map[string]catalogue.Tenant
 }
 
 // tenantKey names one tenant, and no later one with its id.
@@ -81,7 +82,9 @@ type tenantKey struct {
 	ordinal uint32
 }
 
-func (s *Runner) keyOf(tenant string) tenantKey { return tenantKey{tenant, s.ordinal(tenant)} }
+func (s *Runner) keyOf(tenant string) tenantKey {
+	return tenantKey{tenant, s.tenants()[tenant].Ordinal}
+}
 
 // Job is one training.
 type Job struct {
@@ -118,7 +121,8 @@ func NewRunner(workers int) *Runner {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Runner{
 		byID: map[string]*Job{}, training: map[string]*Job{}, workers: workers, ctx: ctx, stop: cancel,
-		Patience: 10 * time.Second, Owner: func(tenant string) string { return tenant }, ordinal: func(string) uint32 { return 0 },
+		Patience: 10 * time.Second, Owner: func(tenant string) string { return tenant },
+		tenants: func() map[string]catalogue.Tenant { return nil },
 	}
 }
 
@@ -302,6 +306,19 @@ func (s *Runner) forget() {
 	for len(s.order) > maxJobsKept && s.order[0].Snapshot().FinishedAt != 0 {
 		delete(s.byID, s.order[0].ID)
 		s.order = s.order[1:]
+	}
+}
+
+// CancelOrphans cancels the trainings of tenants that were deleted: nobody can ask for them, or
+// cancel them, any more.
+func (s *Runner) CancelOrphans() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	tenants := s.tenants()
+	for _, j := range s.training {
+		if tenants != nil && tenants[j.tenant.id].Ordinal != j.tenant.ordinal {
+			j.cancel()
+		}
 	}
 }
 

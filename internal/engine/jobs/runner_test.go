@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/praetor-engine/praetor/api"
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 )
@@ -131,5 +133,32 @@ func TestSandboxesDoNotFillTheQueue(t *testing.T) {
 	}
 	if err := start("other", 0); err != nil {
 		t.Errorf("the training of another tenant: %v", err)
+	}
+}
+
+func TestOnlyOrphansAreCancelled(t *testing.T) {
+	type tenants = map[string]catalogue.Tenant
+	for name, c := range map[string]struct {
+		then tenants
+		want api.JobStatus
+	}{
+		"the tenant stays":        {tenants{"t1": {Ordinal: 1}}, JobSucceeded},
+		"a snapshot is installed": {nil, JobSucceeded},
+		"it is deleted":           {tenants{}, JobCancelled},
+		"another has its id":      {tenants{"t1": {Ordinal: 2}}, JobCancelled},
+	} {
+		r, now, looked := NewRunner(1), tenants{"t1": {Ordinal: 1}}, make(chan struct{})
+		r.tenants = func() tenants { return now }
+		j, err := r.StartFor(&core.Write{}, "t1", "m", TriggerRequest, func(ctx context.Context, _ *Job) error { <-looked; return ctx.Err() })
+		if err != nil {
+			t.Fatal(err)
+		}
+		now = c.then
+		r.CancelOrphans()
+		close(looked)
+		if <-j.Done; j.Snapshot().Status != c.want {
+			t.Errorf("%s: got %s, want %s", name, j.Snapshot().Status, c.want)
+		}
+		r.Close()
 	}
 }

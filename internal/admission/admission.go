@@ -140,11 +140,12 @@ func (p Place) Leave() {
 
 // Enter waits for room for so many outcomes with so many weights, where a command may cost so
 // many updates. An outcome that costs more by itself also takes turns with those of other
-// tenants: one log entry has the commands of many.
-func (s *Shares) Enter(ctx context.Context, of *Share, outcomes, families int, weights, updates int64) (p Place, err error) {
+// tenants: one log entry has the commands of many. The models of the first share set the cost, and
+// the room is the owner's: a sandbox uses that of its tenant.
+func (s *Shares) Enter(ctx context.Context, of, owner *Share, outcomes, families int, weights, updates int64) (p Place, err error) {
 	limit := commandsUnderWay * updates
-	p.tenant, p.cost = of, min(max(int64(outcomes+viewUpdates)*of.learners(families), weights/UpdateWeights), limit)
-	if p.Waited, err = of.enter(ctx, p.cost, limit); err != nil || weights <= updates*UpdateWeights {
+	p.tenant, p.cost = owner, min(max(int64(outcomes+viewUpdates)*of.learners(families), weights/UpdateWeights), limit)
+	if p.Waited, err = owner.enter(ctx, p.cost, limit); err != nil || weights <= updates*UpdateWeights {
 		return p, err
 	}
 	if _, err = s.wide.enter(ctx, p.cost, limit); err != nil {
@@ -208,7 +209,7 @@ func (s *Share) enter(ctx context.Context, cost, limit int64) (waited bool, err 
 	}
 	s.next()
 	return true, &decision.Error{Kind: decision.KindUnavailable, Op: "engine.Respond", Reason: "tenant_share", Err: ctx.Err(),
-		Msg: "the outcomes of this tenant under way take its whole share of the log; nothing was written: try again later, or let fewer models learn"}
+		Msg: "the outcomes of this tenant and its sandboxes under way take its whole share of the log; nothing was written: try again later, or let fewer models learn"}
 }
 
 func (s *Share) leave(cost int64) {

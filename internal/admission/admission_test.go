@@ -18,7 +18,7 @@ func TestShare(t *testing.T) {
 	var shares Shares
 	var places []Place
 	for range commandsUnderWay {
-		p, err := shares.Enter(ctx, s, whole, 1, 0, CommandUpdates)
+		p, err := shares.Enter(ctx, s, s, whole, 1, 0, CommandUpdates)
 		if err != nil || p.cost != CommandUpdates {
 			t.Fatalf("enter() = %d, %v", p.cost, err)
 		}
@@ -26,7 +26,7 @@ func TestShare(t *testing.T) {
 	}
 	short, cancel := context.WithCancel(ctx)
 	gaveUp := make(chan error)
-	go func() { _, err := shares.Enter(short, s, whole, 1, 0, CommandUpdates); gaveUp <- err }()
+	go func() { _, err := shares.Enter(short, s, s, whole, 1, 0, CommandUpdates); gaveUp <- err }()
 	waits := func(n int) {
 		t.Helper()
 		until(t, ctx, func() bool { s.mu.Lock(); defer s.mu.Unlock(); return len(s.waiting) == n })
@@ -35,7 +35,7 @@ func TestShare(t *testing.T) {
 	order := make(chan int)
 	for i := range 2 {
 		go func() {
-			if _, err := shares.Enter(ctx, s, whole*(1+i*100), 1, 0, CommandUpdates); err != nil { // the second needs all of it
+			if _, err := shares.Enter(ctx, s, s, whole*(1+i*100), 1, 0, CommandUpdates); err != nil { // the second needs all of it
 				t.Error(err)
 			}
 			order <- i
@@ -106,7 +106,7 @@ func TestWideOutcomesOfAllTenantsTakeTurns(t *testing.T) {
 	cancel() // nobody waits
 	enter := func(tenant string, weights int64, want bool) Place {
 		t.Helper()
-		p, err := s.Enter(ctx, s.Of(tenant), 1, 1, weights, CommandUpdates)
+		p, err := s.Enter(ctx, s.Of(tenant), s.Of(tenant), 1, 1, weights, CommandUpdates)
 		if (err == nil) != want {
 			t.Fatalf("%s: got %v, want room: %t", tenant, err, want)
 		}

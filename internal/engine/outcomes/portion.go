@@ -49,7 +49,7 @@ func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, families i
 		return p.end, []Result{{Err: admission.ErrTooWide(p.weights)}}, core.Receipt{}, nil
 	}
 	outcomes, checked = outcomes[:p.end], checked[:p.end]
-	place, err := shares.Enter(ctx, share, p.valid, familiesOf(outcomes), p.weights, updates)
+	place, err := shares.Enter(ctx, share, shares.Of(s.Owner(tenant)), p.valid, familiesOf(outcomes), p.weights, updates)
 	bytes := p.weights * admission.WeightBytes // each weight may be new
 	if err == nil {
 		place, err = shares.Reserve(ctx, place, bytes, margin)

@@ -80,9 +80,10 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 	return dst, receipt, nil
 }
 
-// Backlog returns the count of a tenant's outcomes in bulk requests on this node.
+// Backlog returns the count of a tenant's outcomes in bulk requests on this node. Its sandboxes
+// count with it.
 func (s *Outcomes) Backlog(tenant string) *admission.Backlog {
-	return &s.Machine.Shares.Of(tenant).Backlog
+	return &s.Machine.Shares.Of(s.Owner(tenant)).Backlog
 }
 
 // proposeOutcomes proposes the outcomes that have no error as one command.

@@ -257,8 +257,9 @@ func (s *Server) evaluateFlags(rq *request) error {
 		rq.status, rq.contentType = fasthttp.StatusNotModified, ""
 		return nil
 	}
-	rq.etag = `"` + version + "-" + strconv.FormatInt(now.Unix(), 36) + `"`
-	rq.exposeFlags(flags)
+	if rq.exposeFlags(flags) { // or a 304 would make the page keep the error
+		rq.etag = `"` + version + "-" + strconv.FormatInt(now.Unix(), 36) + `"`
+	}
 	rq.out = append(rq.out, `{"flags":[`...)
 	for i := range flags {
 		if i > 0 {
@@ -274,8 +275,9 @@ func (s *Server) evaluateFlags(rq *request) error {
 	return nil
 }
 
-// exposeFlags records one exposure of each optimization, however many flags name it.
-func (rq *request) exposeFlags(flags []flag) {
+// exposeFlags records one exposure of each optimization, however many flags name it. It reports
+// whether all were recorded.
+func (rq *request) exposeFlags(flags []flag) bool {
 	first := map[string]*flag{}
 	var working sync.WaitGroup // they share an entry of the log
 	for i := range flags {
@@ -290,6 +292,12 @@ func (rq *request) exposeFlags(flags []flag) {
 			*f = *first[f.optimizer.ID]
 		}
 	}
+	for _, f := range first {
+		if f.err != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // freshETag reports whether a client's ETag is of this version and still holds.

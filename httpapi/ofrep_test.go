@@ -202,6 +202,17 @@ func TestFlagsInBulk(t *testing.T) {
 	a.flag(401, "", first.ID, visitor)
 }
 
+// With an ETag the page would get 304, and so keep the error, for half an hour.
+func TestFlagsWhoseExposureFailedHaveNoETag(t *testing.T) {
+	a := startAPI(t)
+	a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	a.Server.engine.Memory.Full.Store(true)
+	r := a.must(200, post, prefixOFREP, a.service, `{"context":{"targetingKey":"v"}}`)
+	if etag := r.header.Get("ETag"); etag != "" || !strings.Contains(string(r.body), "errorCode") {
+		t.Errorf("got the ETag %q and %s, want an error and no ETag", etag, r.body)
+	}
+}
+
 func TestArchivedFlagByName(t *testing.T) {
 	a := startAPI(t)
 	const visitor = `{"targetingKey":"v","offers":["o1"]}`

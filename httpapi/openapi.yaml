@@ -4263,7 +4263,7 @@ paths:
         "200":
           description: the value of each flag, or why it has none
           headers:
-            ETag: {description: for If-None-Match, schema: {type: string}}
+            ETag: {description: "for If-None-Match; absent if an exposure could not be recorded", schema: {type: string}}
             X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
             X-Stale: {$ref: "#/components/headers/Stale"}
           content:

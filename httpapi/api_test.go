@@ -215,3 +215,19 @@ func (a *realServer) outcomes(n int) {
 		a.t.Fatalf("got %s, want %s", r.body, want)
 	}
 }
+
+// Clients change a model by sending back what they read, nulls included.
+func TestATargetThatIsClearedIsNull(t *testing.T) {
+	a := startAPI(t)
+	path := "/api/v1/algorithm-models/" + a.create(fmt.Sprintf(scorecardBody, "s"))
+	const nulls, named = `"targetField":null,"targetSchemaKey":null`, `"targetField":"won","targetSchemaKey":"sales"`
+	for _, fields := range []string{nulls, named, nulls} {
+		// The description has no null here, or generated clients would send it for what is not set.
+		updated := a.testServer.do(put, path, a.editor, "{"+fields+"}")
+		for _, r := range []*reply{updated, a.must(200, get, path, a.viewer, "")} {
+			if !strings.Contains(string(r.body), fields) {
+				t.Errorf("got %s, want %s in it", r.body, fields)
+			}
+		}
+	}
+}

@@ -26,6 +26,11 @@ func modelView(m *catalogue.Model) catalogue.Model {
 			*f = jsonObject
 		}
 	}
+	for _, f := range []**string{&v.TargetField, &v.TargetSchemaKey} {
+		if *f != nil && **f == "" { // a command has no other way to clear it
+			*f = nil
+		}
+	}
 	if len(v.Predictors) == 0 {
 		v.Predictors = jsonArray
 	}

@@ -187,6 +187,9 @@ func (n *Node) recorded() bool {
 
 // waitsFor is why this node is not a member yet, as the end of a message.
 func (n *Node) waitsFor() string {
+	if c := n.certificates; c != nil && time.Now().After(c.Current().Expires) {
+		return ": the certificate of its node port, or the CA, expired at " + c.Current().Expires.UTC().Format(time.RFC3339) + "; renew it"
+	}
 	if n.witness.Old() {
 		return ": " + n.witness.Problem(n.voters())
 	}

@@ -340,8 +340,11 @@ var errRemoved = errors.New("no longer a member")
 // memberRemoved is called for every removal, on the apply goroutine. A node whose id came back
 // also applies the removal of the id's former data.
 func (n *Node) memberRemoved(id string) {
+	if id == n.cfg.NodeID && n.fsm.roster.Check(id, n.dir.Owner.Incarnation) != members.RemovedData {
+		return // earlier data with this id
+	}
 	n.log.Info().Str("member", id).Msg("node removed from the cluster")
-	if id == n.cfg.NodeID && !n.dir.Owner.NoVote.Load() && n.fsm.roster.Check(id, n.dir.Owner.Incarnation) == members.RemovedData {
+	if id == n.cfg.NodeID && !n.dir.Owner.NoVote.Load() {
 		n.fail(fmt.Errorf("%w: %s", errRemoved, members.RemovedData))
 	}
 }

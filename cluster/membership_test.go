@@ -197,6 +197,9 @@ func TestWipedNodeWaitsForItsID(t *testing.T) {
 			if c.nodes[wiped].dir.Owner.NoVote.Load() {
 				t.Error("got a voter that withholds its vote")
 			}
+			if line := "node removed from the cluster"; c.logs[wiped].contains(line) || !c.logs[lead].contains(line) {
+				t.Error("want the removal of the old data in the log of the leader, and not in that of the new node")
+			}
 			c.stop(t, wiped)
 			c.cfgs[wiped] = old
 			c.start(t, wiped)

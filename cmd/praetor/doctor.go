@@ -37,7 +37,7 @@ func (c *doctorCommand) Run(ctx context.Context, env *environment) error {
 	}
 	found, members := doctor.OfNode(m), 0
 	if s, err := engine.Cluster.Status(ctx); err == nil {
-		found, members = append(found, doctor.OfCluster(&s)...), len(s.Nodes)
+		found, members = doctor.Of(m, &s), len(s.Nodes)
 	}
 	if c.JSON {
 		err = printJSON(env.out, found)

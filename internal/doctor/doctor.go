@@ -4,6 +4,7 @@ package doctor
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,14 +35,19 @@ func isZero(v float64, _ client.NodeMetrics) bool { return v == 0 }
 // maxSkew is how far a clock may be off, as in the alert PraetorClockWrong.
 const maxSkew = 5 * time.Second
 
+// diskShort shares its heading with a full disk, but no member reports it.
+var diskShort = Ailment{"praetordiskfull", "less than 15 % of the disk is free", "make room: writes stop when a tenth is left, or 512 MiB if that is less"}
+
+const findLeader = "ask another node too: this one may be cut off alone. Bring back the nodes that are down, or the network between their node ports; only when the disks of most voters are lost for good: praetor cluster recover"
+
 // symptoms are the conditions of the alerts in deploy/prometheus that one request shows.
 var symptoms = []symptom{
-	{"praetor_leader_known", isZero, Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", "ask another node too: this one may be cut off alone. Bring back the nodes that are down, or the network between their node ports; only when the disks of most voters are lost for good: praetor cluster recover"}},
+	{"praetor_leader_known", isZero, Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", findLeader}},
 	{"praetor_ready", isZero, Ailment{"praetornodenotready", "the node takes no traffic", "GET /readyz says why"}},
 	{"praetor_other_cluster", above(0), Ailment{"two-clusters", "a node has this one as a member of another cluster", "the node's log says which; find out which nodes have your data, and stop the others"}},
 	{"praetor_replica_diverged", above(0), Ailment{"praetorreplicadiverged", "the node's state differs from that of most nodes", "replace the node"}},
 	{"praetor_disk_full", above(0), Ailment{"praetordiskfull", "the disk is full: no writes", "make room; the node goes on by itself"}},
-	{"praetor_disk_free_bytes", func(v float64, m client.NodeMetrics) bool { return v < 0.15*m["praetor_disk_bytes"] }, Ailment{"praetordiskfull", "less than 15 % of the disk is free", "make room: writes stop when a tenth is left, or 512 MiB if that is less"}},
+	{"praetor_disk_free_bytes", func(v float64, m client.NodeMetrics) bool { return v < 0.15*m["praetor_disk_bytes"] }, diskShort},
 	{"praetor_backup_failing", above(0), Ailment{"praetorbackupfails", "the last backup failed", "the node's log says why; it is tried again every minute"}},
 	{"praetor_backup_timestamp_seconds", func(v float64, m client.NodeMetrics) bool {
 		return v > 0 && float64(time.Now().Unix())-v > 2*m["praetor_backup_interval_seconds"]
@@ -70,6 +76,16 @@ var symptoms = []symptom{
 		return v > 20 && v > 0.01*m["praetor_decisions_remembered_total"]
 	}, Ailment{"praetoroutcomestoolate", "many outcomes came when their decisions were forgotten, so models expect less than is true", "lengthen the models' reward window (learningConfig.reward.window)"}},
 	{"praetor_http_panics_total", above(0), Ailment{"praetorerrors", "a request failed by a fault of praetor's", "the log has the place; please report it"}},
+}
+
+// Of returns the ailments of a node and of its cluster. The node is a member too: what the
+// members report under a heading replaces what its metrics show there.
+func Of(m client.NodeMetrics, s *api.ClusterStatus) []Ailment {
+	reported := OfCluster(s)
+	own := slices.DeleteFunc(OfNode(m), func(a Ailment) bool {
+		return a != diskShort && slices.ContainsFunc(reported, func(r Ailment) bool { return r.Runbook == a.Runbook })
+	})
+	return append(own, reported...)
 }
 
 // OfNode returns the ailments that a node's metrics show.
@@ -114,7 +130,7 @@ var problems = []struct{ words, runbook, do string }{
 	{"disk was full", "praetordiskfull", "make room; the node goes on by itself"},
 	{"the disk with the log", "praetorlogslow", "look for other programs on its disk, or a failing device"},
 	{"differs from that of most nodes", "praetorreplicadiverged", "replace the node"},
-	{"no leader", "praetornoleader", "bring back the nodes that are down, or the network between their node ports"},
+	{"no leader", "praetornoleader", findLeader},
 	{"", "praetornodenotready", "wait if it catches up; else look at its log"},
 }
 

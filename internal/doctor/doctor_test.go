@@ -118,3 +118,23 @@ func TestDoctorSeesTheClocksAndFilesOfOtherMembers(t *testing.T) {
 		}
 	}
 }
+
+// The node that is asked is also one of the members.
+func TestEachAilmentIsListedOnce(t *testing.T) {
+	ends := time.Now().Add(time.Hour)
+	m := client.NodeMetrics{
+		"praetor_clock_skew_seconds": 90, "praetor_certificates_unusable": 1, "praetor_memory_full": 1, "praetor_disk_free_bytes": 14, "praetor_disk_bytes": 100,
+		`praetor_certificate_expiry_timestamp_seconds{of="api"}`: float64(ends.Unix()),
+	}
+	s := api.ClusterStatus{Nodes: []api.NodeStatus{
+		{ID: "n1", Role: "leader", Healthy: true, NodeDetail: api.NodeDetail{ClockSkewMs: 90_000, UnusableCertificates: 1, Certificates: []api.Certificate{{Of: "api", Expires: ends}}}},
+		{ID: "n2", Role: "nonvoter", Problem: "the disk is full"},
+	}}
+	var got []string
+	for _, a := range Of(m, &s) {
+		got = append(got, strings.TrimPrefix(a.Runbook, "praetor"))
+	}
+	if want := []string{"diskfull", "memoryfull", "certificateexpires", "clockwrong", "certificateunusable", "diskfull"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -57,8 +57,13 @@ func printTable(w io.Writer, titles []string, rows [][]string) error {
 	const padding = 2
 	t := tabwriter.NewWriter(w, 0, 0, padding, ' ', 0)
 	fmt.Fprintln(t, strings.Join(titles, "\t"))
+	oneCell := strings.NewReplacer("\n", "; ", "\t", " ")
 	for _, r := range rows {
-		fmt.Fprintln(t, strings.Join(r, "\t"))
+		cells := make([]string, len(r))
+		for i := range r {
+			cells[i] = oneCell.Replace(r[i])
+		}
+		fmt.Fprintln(t, strings.Join(cells, "\t"))
 	}
 	return t.Flush()
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,5 +24,16 @@ func TestAFailedExportKeepsTheOlderFile(t *testing.T) {
 				t.Errorf("%s: got exit code %d, %q, the file %q, %v and %d files", export, code, errs, got, err, len(files))
 			}
 		}
+	}
+}
+
+// The error of a member that was dialled at two addresses has two lines.
+func TestATableHasOneLineForEachRow(t *testing.T) {
+	var out bytes.Buffer
+	if err := printTable(&out, []string{"NODE", "STATE"}, [][]string{{"n1", "refused\nno\troute"}, {"n2", "healthy"}}); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := out.String(), "NODE  STATE\nn1    refused; no route\nn2    healthy\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -32,6 +32,19 @@ type OfferDay struct {
 	OfferFigures
 }
 
+// OfferCounts are outcomes.
+type OfferCounts struct {
+	Impressions uint64 `json:"impressions"`
+	Responses   uint64 `json:"responses"`
+	Positives   uint64 `json:"positives"`
+}
+
+// OfferChannel has the outcomes of one channel.
+type OfferChannel struct {
+	ChannelID string `json:"channelId"` // empty for the outcomes that name none
+	OfferCounts
+}
+
 // OfferResponse has the figures of one offer, and those of the period before.
 type OfferResponse struct {
 	OfferID    string `json:"offerId"`
@@ -39,6 +52,9 @@ type OfferResponse struct {
 	CategoryID string `json:"categoryId"`
 	OfferFigures
 	Previous OfferFigures `json:"previous"`
+	// With details=true: its part of the report's channels and days.
+	Channels []OfferChannel `json:"channels,omitempty"`
+	Days     []OfferCounts  `json:"days,omitempty"`
 }
 
 // OfferReport says what customers answered to each offer, whatever model decided.
@@ -48,5 +64,7 @@ type OfferReport struct {
 	Total    OfferFigures `json:"total"`
 	Previous OfferFigures `json:"previous"`
 	Days     []OfferDay   `json:"days"` // newest first
+	// Channels are the 20 largest, with details=true.
+	Channels []OfferChannel `json:"channels,omitempty"`
 	Page[OfferResponse]
 }

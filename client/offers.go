@@ -14,6 +14,7 @@ type OfferQuery struct {
 	Days                  int
 	ChannelID, CategoryID string
 	Order                 string // best, worst, responses or name
+	Details               bool   // also the channels and days of each offer
 	ListOptions
 }
 
@@ -29,6 +30,9 @@ func (c *Client) Offers(ctx context.Context, q OfferQuery, opts ...Option) (api.
 		if n != 0 {
 			query.Set(name, strconv.Itoa(n))
 		}
+	}
+	if q.Details {
+		query.Set("details", "true")
 	}
 	return result[api.OfferReport](ctx, c, call{method: http.MethodGet, path: "/api/v1/offers", query: query, safe: true}, opts)
 }

@@ -36,6 +36,9 @@ func (s *Server) listOffers(rq *request) error {
 		return err
 	}
 	q.Order = offers.Order(order)
+	if q.Details, err = rq.flag("details", false); err != nil {
+		return err
+	}
 	r, err := s.engine.Monitoring.Offers(rq.tenant(), q, p, s.clusterTime())
 	if err != nil {
 		return err

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/praetor-engine/praetor/api"
 	"time"
 )
 
@@ -53,11 +55,16 @@ func TestOffers(t *testing.T) {
 	if r.Total.Responses != 210 || len(r.Data) != 1 || r.Data[0].OfferID != "blue" || r.Data[0].Responses != 70 {
 		t.Errorf("a quarter of the web: got %+v, want 210 responses and blue with 70 first", r)
 	}
+	var detailed api.OfferReport
+	a.must(200, get, "/api/v1/offers?details=true&limit=1", a.viewer, "").into(t, &detailed)
+	if all, gold := detailed.Channels, detailed.Data[0]; len(all) != 2 || all[0].Responses != 160 || len(gold.Channels) != 2 || gold.Channels[1].ChannelID != "mail" || len(gold.Days) != 7 {
+		t.Errorf("details: got %+v, want 160 responses of the web, and gold with web, mail and 7 days", detailed)
+	}
 	a.must(200, get, "/api/v1/offers", a.stranger, "").into(t, &r)
 	if r.Total.Responses != 0 || r.Total.Rate != nil || len(r.Data) != 0 {
 		t.Errorf("another tenant: got %+v, want nothing", r)
 	}
-	for _, query := range []string{"days=0", "days=93", "days=x", "order=luck", "limit=101", "cursor=x", "channelId=" + strings.Repeat("x", 256)} {
+	for _, query := range []string{"days=0", "days=93", "days=x", "order=luck", "details=x", "limit=101", "cursor=x", "channelId=" + strings.Repeat("x", 256)} {
 		a.must(400, get, "/api/v1/offers?"+query, a.viewer, "")
 	}
 	a.must(403, get, "/api/v1/offers", a.service, "")

@@ -592,6 +592,10 @@ paths:
           description: |
             best has the offer first whose rate is surely the highest (by ciLower), worst the one whose rate is surely the lowest (by ciUpper); responses and name as they say
           schema: {type: string, enum: [best, worst, responses, name], default: best}
+        - name: details
+          in: query
+          description: also the channels, and the channels and days of each offer. An offer can have the lowest rate of all, and the highest in each channel
+          schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Tenant"}
@@ -6660,6 +6664,19 @@ components:
       properties:
         date: {type: string, format: date}
         <<: *offerFigures
+    OfferCounts:
+      type: object
+      required: [impressions, responses, positives]
+      properties: &offerCounts
+        impressions: {type: integer, format: int64}
+        responses: {type: integer, format: int64}
+        positives: {type: integer, format: int64}
+    OfferChannel:
+      type: object
+      required: [channelId, impressions, responses, positives]
+      properties:
+        channelId: {type: string, description: empty for the outcomes that name none}
+        <<: *offerCounts
     OfferLine:
       type: object
       required: [offerId, name, categoryId, impressions, responses, positives, rate, ciLower, ciUpper, previous]
@@ -6669,6 +6686,14 @@ components:
         categoryId: {type: string, description: that of most of its outcomes; empty where they name none}
         <<: *offerFigures
         previous: {$ref: "#/components/schemas/OfferFigures"}
+        channels:
+          type: array
+          description: "with details=true: its outcomes of the period in the report's channels"
+          items: {$ref: "#/components/schemas/OfferChannel"}
+        days:
+          type: array
+          description: "with details=true: its outcomes on each of the report's days, newest first"
+          items: {$ref: "#/components/schemas/OfferCounts"}
     OfferReport:
       type: object
       required: [from, to, total, previous, days, data, pagination]
@@ -6681,6 +6706,10 @@ components:
           type: array
           description: every day of the period, newest first
           items: {$ref: "#/components/schemas/OfferDay"}
+        channels:
+          type: array
+          description: "with details=true: the outcomes of all offers in the 20 largest channels of the period, the largest first"
+          items: {$ref: "#/components/schemas/OfferChannel"}
         data:
           type: array
           description: the offers that had an outcome in one of the two periods

@@ -58,6 +58,9 @@ type Offer struct {
 	CategoryID string `json:"categoryId"`
 	Figures
 	Previous Figures `json:"previous"`
+	// Report.Detail sets these.
+	Channels []api.OfferChannel `json:"channels,omitempty"`
+	Days     []api.OfferCounts  `json:"days,omitempty"` // as those of the report
 
 	category uint64    // outcomes in CategoryID
 	grouped  []*series // its series with groups
@@ -72,8 +75,11 @@ type Report struct {
 	Previous Figures       `json:"previous"`
 	Days     []Day         `json:"days"` // all of the period, newest first
 	Offers   []*Offer      `json:"-"`    // those with an outcome in one of the periods
+	// Channels are set by Detail.
+	Channels []api.OfferChannel `json:"channels,omitempty"`
 
-	found []Offer
+	found  []Offer
+	series []*series // that the query permits
 }
 
 // Order is an order of offers.
@@ -98,6 +104,7 @@ type Query struct {
 	Days                  int // up to today
 	CategoryID, ChannelID string
 	Order                 Order
+	Details               bool // see Report.Detail
 }
 
 // Report returns a tenant's report as of a time.
@@ -120,6 +127,7 @@ func (s *Store) Report(tenantID string, q Query, now decision.Time) *Report {
 	all = slices.DeleteFunc(all, func(one *series) bool {
 		return q.CategoryID != "" && one.category != q.CategoryID || q.ChannelID != "" && one.channel != q.ChannelID
 	})
+	r.series = all
 	for _, one := range all {
 		r.count(one, places, q.Days)
 	}

@@ -45,6 +45,9 @@ func (s *Monitoring) Offers(tenant string, q offers.Query, page core.Page, now d
 	all := r.Report.Offers
 	rest := all[min(shown, uint64(len(all))):]
 	r.List = core.List[*offers.Offer]{Items: rest[:min(page.Limit, len(rest))], Total: int64(len(all)), HasMore: len(rest) > page.Limit}
+	if q.Details {
+		r.Detail(r.Items)
+	}
 	if r.HasMore {
 		r.Cursor = core.FormatCursor(shown + uint64(page.Limit))
 	}

@@ -80,6 +80,7 @@ type Alert struct {
 	ClosedBecause      string  `json:"closedBecause,omitempty"`
 	SnoozedUntil       Time    `json:"snoozedUntil"`
 	SnoozedBy          string  `json:"snoozedBy,omitempty"`
+	Closing            bool    `json:"closing,omitempty"` // its rule is not broken now; Value and Message are those with which it opened
 	ModelID            string  `json:"modelId"`
 	ModelKey           string  `json:"modelKey,omitempty"`
 	Family             string  `json:"family,omitempty"`
@@ -145,6 +146,7 @@ type BanditVerdict struct {
 // BanditCollapse says that nearly all decisions fall on one arm, and why that may be.
 type BanditCollapse struct {
 	Since   Time    `json:"since"`
+	Date    Date    `json:"date"` // of Entropy and Share: today, or yesterday while today has few decisions
 	Entropy float64 `json:"entropy"`
 	OfferID string  `json:"offerId"`
 	Share   float64 `json:"share"`

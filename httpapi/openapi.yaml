@@ -6818,6 +6818,7 @@ components:
         closedBecause: {type: string, enum: [good, idle, deleted], description: "good: the rule was kept for an hour; idle: the model was paused or archived; deleted: it was"}
         snoozedUntil: {type: [string, "null"], format: date-time, description: when an alert that was put off is due again; null when it is not put off}
         snoozedBy: {type: string, description: who put it off}
+        closing: {type: boolean, description: "true while an open alert's rule is not broken: it closes after an hour of that. `value` and `message` are then those with which it opened"}
         modelId: {type: string}
         rule: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing, answers_late]}
         severity: {type: string, enum: [info, warning, critical]}
@@ -6932,6 +6933,7 @@ components:
       required: [since, entropy, offerId, share, cause, message]
       properties:
         since: {type: string, format: date-time}
+        date: {type: string, format: date, description: "the day of entropy and share: today, or yesterday while today has few decisions"}
         entropy: {type: number, format: double}
         offerId: {type: string}
         share: {type: number, format: double}

@@ -26,8 +26,15 @@ func (c *alertsList) Run(ctx limited, env *environment, engine *client.Client) e
 		if a.SnoozedUntil != 0 {
 			snoozed = a.SnoozedUntil.Time().Format("2006-01-02")
 		}
-		return []string{a.ModelID, a.ModelKey, a.Severity, a.Rule, a.Since.Time().Format("2006-01-02"), a.Message, snoozed, a.ID}
+		return []string{a.ModelID, a.ModelKey, a.Severity, a.Rule, a.Since.Time().Format("2006-01-02"), alertText(a), snoozed, a.ID}
 	})
+}
+
+func alertText(a api.Alert) string {
+	if a.Closing {
+		return "no longer true; when it opened: " + a.Message
+	}
+	return a.Message
 }
 
 type alertsSnooze struct {
@@ -129,7 +136,7 @@ func (c *modelsMonitor) Run(ctx limited, env *environment, engine *client.Client
 		return err
 	}
 	for _, a := range m.Alerts {
-		fmt.Fprintf(env.out, "\n%s since %s: %s\n  good when %s\n", a.Severity, a.Since.Time().Format("2006-01-02"), a.Message, a.GoodWhen)
+		fmt.Fprintf(env.out, "\n%s since %s: %s\n  good when %s\n", a.Severity, a.Since.Time().Format("2006-01-02"), alertText(a), a.GoodWhen)
 	}
 	return nil
 }

@@ -217,3 +217,15 @@ func TestNoiseOpensNoAUCAlert(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAlertThatIsAboutToCloseSaysSo(t *testing.T) {
+	b, a := NewStore(), Alert{ModelID: "m", Rule: rule(RuleAUC), Message: "low"}
+	b.Open("t", "x", a, noon)
+	l := b.Life("t", "m")
+	if got := l.Current(nil, noon)[0]; !got.Closing {
+		t.Errorf("its rule is kept: got %+v, want it closing", got)
+	}
+	if got := l.Current([]Alert{a}, noon)[0]; got.Closing {
+		t.Errorf("its rule is broken again: got %+v, want it as it was", got)
+	}
+}

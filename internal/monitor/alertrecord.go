@@ -36,6 +36,9 @@ type AlertRecord struct {
 	// SnoozedUntil is when an alert that somebody put off is due again; null: it is not put off.
 	SnoozedUntil decision.Time `json:"snoozedUntil"`
 	SnoozedBy    string        `json:"snoozedBy,omitempty"`
+	// Closing is set by Life.Current and never stored: the rule is not broken now, and the
+	// figures are those with which the alert opened.
+	Closing bool `json:"closing,omitempty"`
 	Alert
 }
 
@@ -147,6 +150,8 @@ func (l *Life) Current(live []Alert, now decision.Time) []AlertRecord {
 			since := min(all[i].Since, live[at].Since)
 			all[i].Alert = live[at]
 			all[i].Since = since
+		} else {
+			all[i].Closing = true
 		}
 	}
 	return all

@@ -82,8 +82,10 @@ const leastEntropy = 0.2
 // before.
 func (l *Life) collapsed(date Date, known int) (a Allocation, broken bool) {
 	if a = l.allocation(date, known); a.Served < leastServed {
-		a = l.allocation(date-1, known)
+		date--
+		a = l.allocation(date, known)
 	}
+	a.Date = date
 	return a, a.Served >= leastServed && a.Entropy != nil && *a.Entropy < leastEntropy
 }
 

@@ -194,7 +194,7 @@ func (l *Life) collapse(p *Policy, v *Verdict, today Date, now decision.Time) *C
 		}
 		since--
 	}
-	c := &Collapse{Since: since.Start(), Entropy: *a.Entropy, OfferID: a.Leader, Share: a.LeaderShare}
+	c := &Collapse{Since: since.Start(), Date: a.Date, Entropy: *a.Entropy, OfferID: a.Leader, Share: a.LeaderShare}
 	c.Cause, c.Message = l.cause(p, v, &a, now)
 	if p.PerCustomer && c.Cause == CauseUnexplained {
 		return nil
@@ -277,7 +277,7 @@ func (l *Life) BanditAlerts(model string, p *Policy, now decision.Time) []Alert 
 	if c := l.collapse(p, v, today, now); c != nil && c.Cause != CauseConverged {
 		all = append(all, Alert{
 			ModelID: model, Rule: rule(RuleCollapsed), Since: c.Since, Value: c.Entropy,
-			Message: fmt.Sprintf("%.0f %% of the decisions fall on offer %q; likely cause: %s", 100*c.Share, c.OfferID, c.Message),
+			Message: fmt.Sprintf("on %s, %.0f %% of the decisions fell on offer %q; likely cause: %s", c.Date, 100*c.Share, c.OfferID, c.Message),
 		})
 	}
 	if v != nil && allocate(week, 0).Served > 0 {

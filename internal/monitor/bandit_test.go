@@ -343,3 +343,14 @@ func BenchmarkChoose(b *testing.B) {
 		track.Choose(ids[i%len(ids)], len(ids), func(i int) string { return ids[i] })
 	}
 }
+
+// While today has few decisions, the share is yesterday's.
+func TestACollapseNamesTheDayOfItsShare(t *testing.T) {
+	b := NewStore()
+	served(b, 0, 1, ArmCount{"a", 1000, 0}, ArmCount{"b", 0, 0})
+	served(b, 1, 1, ArmCount{"a", 1, 0}, ArmCount{"b", 9, 0})
+	got := b.Life("t", "m").BanditAlerts("m", policy(5, 5, 5, 5), noon+dayMs)
+	if want := fmt.Sprintf("on %s, 100 %% of the decisions", DateOf(noon)); len(got) != 1 || !strings.HasPrefix(got[0].Message, want) {
+		t.Errorf("got %+v, want an alert that begins with %q", got, want)
+	}
+}

@@ -233,6 +233,30 @@ state("an offer whose noes get lost does not stand out", async ({ page, api, say
   assert.doesNotMatch(text, /loan stands out|shown seldom/);
 });
 
+state("an offer that is better in each channel is first, and values are compared", async ({ page, api, says, click }) => {
+  for (const [offerId, channelId, n, rate] of [["good", "web", 900, 10], ["good", "branch", 100, 50], ["poor", "web", 900, 2], ["poor", "branch", 900, 30], ["lucky", "branch", 900, 31]]) {
+    await api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `${offerId}-${channelId}-${i}`, offerId, channelId, outcome: i % 100 < rate ? "accept" : "dismiss" })) });
+  }
+  await page.reload();
+  const text = await says("today", /What works/, /same customers answer again/);
+  assert.match(text, /good stands out above the average of its channels[^]*\ngood\s+branch 50\.0\s% of 100\s+web 10\.0\s% of 900[^]*\nlucky\s[^]*\npoor\s/);
+  assert.match(text, /an offer with fewer yeses may earn more/);
+  await click("Compare by value");
+  await page.getByLabel("Value of a yes to poor").fill("50");
+  await says("", /800\.00/, /web 2\.0\s% of 900, earns 100\.00/);
+  await page.setViewportSize({ width: 390, height: 800 });
+  await says("");
+});
+
+state("an offer whose noes were lost some days ago does not stand out", async ({ page, api, says }) => {
+  const answers = (offerId, n, rate, ago) => times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() }));
+  for (const of of [["loan", 200, 10, 5], ["loan", 60, 100, 3], ["loan", 200, 10, 0], ["card", 500, 12, 4], ["card", 500, 12, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });
+  await page.reload();
+  const text = await says("today", /same customers answer again/);
+  assert.match(text, /loan may be too high: 100\.0\s% were a yes on \d+ \w+, as if noes got lost/);
+  assert.doesNotMatch(text, /loan stands out/);
+});
+
 state("a test may not be stopped when one variant gets no yes any more", async ({ page, api, says }) => {
   const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString(), { id, ids } = await experiment(api, { Old: 0, New: 0 }, 1, [], ago(5));
   for (const [days, rates] of [[3, [30, 30]], [1, [0, 30]]]) {
@@ -354,6 +378,20 @@ state("a customer is looked up, and nothing is recorded", async ({ page, api, sa
   assert.deepEqual(writes, []);
 });
 
+state("a reason says that its input is not known", async ({ page, api, says, click }) => {
+  const { id } = await api("POST", "v1/algorithm-models", { key: "cards", name: "Cards", modelType: "contextual_bandit" });
+  // Only those without an income like the starter card.
+  await api("POST", "v1/respond/bulk", { outcomes: await times(600, (i) => ({
+    customerId: `c${i}`, modelId: id, offerId: ["starter", "gold"][i % 2], attributes: { age: 20 + i % 7, ...(i % 4 < 2 && { income: 1000 + i }) }, outcome: i % 4 === 1 || i % 4 === 2 ? "accept" : "dismiss",
+  })) });
+  await page.route("**/v1/offers?*", (r) => r.fulfill({ json: { data: [{ offerId: "starter", name: "Starter Card" }, { offerId: "gold", name: "gold" }] } }));
+  await says("customers/c598");
+  await click("Why Starter Card?");
+  assert.match(await says("", /Scored without income/), /income is not known\s+speaks for it/);
+  assert.match(await says(`models/${id}`, /Offers it learns[^]*Evidence/), /Starter Card starter\t/);
+  await page.waitForFunction(() => document.title === "Cards · Models · praetor");
+});
+
 state("models that have learned nothing are not fine and have no favourite", async ({ page, api, says }) => {
   for (const o of offers) await api("POST", "v1/respond", { customerId: "c", offerId: o.id, outcome: "impression", timestamp: new Date(Date.now() - 20 * 86400e3).toISOString() });
   await says("today", /No yes or no to an offer for 14 days/);
@@ -380,6 +418,18 @@ state("an alert about the outcomes of a family is listed once", async ({ page, a
   await click("Snooze");
   await says("");
   assert.deepEqual(snoozed.sort(), ["no_responses0", "no_responses1"]);
+});
+
+state("snoozed alerts are grouped, and one that closes says so", async ({ page, api, says }) => {
+  const { id } = await api("POST", "v1/algorithm-models", { key: "m", name: "M", modelType: "scorecard" });
+  const alert = (rule, more) => ({ id: rule + more.field, modelId: id, family: "m", rule, severity: "warning", snoozedUntil: null, ...more });
+  const data = [...["age", "income"].map((field) => alert("predictor_psi", { field, snoozedUntil: "2099-01-02T00:00:00.000Z" })), alert("score_psi", { message: "its scores moved", closing: true })];
+  await page.route("**/v1/alerts?*", (r) => r.fulfill({ json: { data, pagination: {} } }));
+  await page.go("today");
+  await page.getByText("2 snoozed alerts").click();
+  const text = await says("");
+  assert.match(text, /[Aa]ge and income look different from what it was trained on\. Snoozed until 2 Jan/);
+  assert.match(text, /Worth knowing\s+M\s+No longer true.* When it opened: its scores moved/);
 });
 
 state("a training shows how far it is, and an endpoint has nothing to reset", async ({ page, api, says, click }) => {

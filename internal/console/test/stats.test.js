@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, differ, fellFrom, interval, liftRange, roseFrom, together, turn } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, comparable, differ, expected, fellFrom, interval, liftRange, lostNoes, merit, roseFrom, together, turn } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -102,4 +102,55 @@ test("a lead turns when the leader is behind or the other alone gets no yes", ()
   const days = (...yeses) => yeses.map((positives) => ({ responses: 500, positives })); // newest first
   const got = [[days(20, 20, 400), days(100, 100, 100)], [days(100, 100, 100), days(0, 100, 100)], [days(2, 150, 150), days(0, 100, 100)]].map((sides) => turn(...sides));
   assert.deepEqual(got.map((t) => t && [t.days, t.stopped]), [[2, false], [1, true], undefined]);
+});
+
+const sum = (all) => ({ responses: all.reduce((n, c) => n + c.responses, 0), positives: all.reduce((n, c) => n + c.positives, 0) });
+const drawer = (random) => (responses, rate) => {
+  let positives = 0;
+  for (let i = 0; i < responses; i++) positives += random() < rate;
+  return { responses, positives };
+};
+
+test("offers are compared within their channels", (t) => {
+  const draw = drawer(generator(6)), rates = { web: 0.05, branch: 0.3 };
+  /** Of 500 weeks with six offers, each shown less on the web than the one before, the percentages. */
+  const weeks = (lift) => {
+    const got = { pooledOther: 0, other: 0, standsOut: 0, first: 0, pooledFirst: 0 };
+    for (let run = 0; run < 500; run++) {
+      const offers = [1800, 1500, 1200, 800, 500, 200].map((web, i) => {
+        const channels = Object.entries({ web, branch: 2000 - web }).map(([channelId, n]) => ({ channelId, ...draw(n, rates[channelId] * (i ? 1 : lift)) }));
+        return { ...sum(channels), channels };
+      });
+      const channels = ["web", "branch"].map((channelId, k) => ({ channelId, ...sum(offers.map((o) => o.channels[k])) })), all = sum(offers), mean = all.positives / all.responses;
+      const of = (o) => expected(o, channels, mean, []), lower = (o) => interval(o, together(6))[0], others = offers.slice(lift > 1 ? 1 : 0);
+      got.pooledOther += others.some((o) => lower(o) > mean);
+      got.other += others.some((o) => lower(o) > of(o));
+      got.standsOut += lower(offers[0]) > of(offers[0]);
+      got.first += offers.every((o) => merit(o, of(o)) <= merit(offers[0], of(offers[0])));
+      got.pooledFirst += offers.every((o) => lower(o) <= lower(offers[0]));
+    }
+    return Object.fromEntries(Object.entries(got).map(([name, n]) => [name, n / 5]));
+  };
+  const equal = weeks(1), better = weeks(1.5);
+  t.diagnostic(JSON.stringify({ equal, better }));
+  assert.ok(equal.other <= 2.5 && better.first > 95 && better.standsOut > 75);
+});
+
+test("channels are not compared where the yeses have one of their own", () => {
+  const web = { channelId: "web", impressions: 1000, responses: 0, positives: 0 }, none = { channelId: "", responses: 100, positives: 100 };
+  assert.deepEqual([[web, none], [web, { ...none, positives: 20 }], [web]].map(comparable), [false, true, false]);
+});
+
+test("a loss of noes is found after it has ended, and steady days have none", (t) => {
+  const draw = drawer(generator(8));
+  const found = (daily, rate, lost) => Array.from({ length: 500 }, () => {
+    const days = Array.from({ length: 7 }, (_, i) => {
+      const { positives } = draw(daily, rate);
+      return { positives, responses: i === 3 || i === 4 ? positives + draw(daily - positives, 1 - lost).positives : daily };
+    });
+    return lostNoes({ ...sum(days), previous: draw(7 * daily, rate) }, days, together(10));
+  }).filter(Boolean).length;
+  const got = { steady: found(5, 0.5, 0) + found(20, 0.2, 0) + found(200, 0.1, 0) + found(100, 0.9, 0), all: found(200, 0.1, 1), half: found(200, 0.1, 0.5) };
+  t.diagnostic(JSON.stringify(got));
+  assert.ok(got.steady <= 2 && got.all > 490);
 });

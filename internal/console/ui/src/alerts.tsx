@@ -20,20 +20,26 @@ const plain: Record<string, (alert: any) => string> = {
 /** Rules about what a family is sent, not about how one of its models scores. */
 const ofData = ["no_responses", "one_class", "responses_drop", "impressions_missing", "predictor_psi"];
 
+/** What the alerts of one entry have in common, as the entry says it once. */
+export const phase = (a: any): string => JSON.stringify([!!a.closing, a.snoozedUntil && snoozed(a)]);
+
 /** Alerts in groups: those of a model, and those about their data that several models of a family have. */
 export function grouped(alerts: any[]): any[][] {
   const groups = new Map<string, any[]>(), sharing = new Map<string, Set<string>>();
-  const cause = (a: any) => JSON.stringify([a.family, a.rule, a.field, a.member]);
+  const cause = (a: any) => JSON.stringify([a.family, a.rule, a.field, a.member, phase(a)]);
   for (const a of alerts) sharing.set(cause(a), (sharing.get(cause(a)) ?? new Set<string>()).add(a.modelId));
   for (const a of alerts) {
-    const models = ofData.includes(a.rule) ? [...sharing.get(cause(a))!].sort().join() : a.modelId;
+    const models = phase(a) + (ofData.includes(a.rule) ? [...sharing.get(cause(a))!].sort().join() : a.modelId);
     groups.set(models, [...(groups.get(models) ?? []), a]);
   }
   return [...groups.values()];
 }
 
 /** What the alerts of a group say, with the figures of its first model. Inputs that have moved are named together. */
-export function told(all: any[]): string {
+export const told = (all: any[]): string => (all[0].closing ? "No longer true, and it closes within an hour if that holds. When it opened: " : "") + said(all);
+
+/** The same without whether it is still true. */
+export function said(all: any[]): string {
   // A collapse that needs a look puts the verdict in doubt.
   const alerts = all.some((a) => a.rule === "bandit_collapsed") ? all.filter((a) => a.rule !== "bandit_converged") : all;
   const drifts = alerts.filter((a) => a.rule === "predictor_psi").sort((a, b) => b.value - a.value);

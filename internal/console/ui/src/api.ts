@@ -59,7 +59,7 @@ export async function call<T = any>(method: string, path: string, body?: unknown
     const e = json?.error ?? {};
     const details = (e.details ?? []).map((d: any) => `${d.path}: ${d.message}`).filter((d: string) => d !== e.message).join("; ");
     const id = e.requestId ?? json?.meta?.request_id ?? answer.headers.get("X-Request-Id") ?? "";
-    throw new ApiError(answer.status, plainly((e.message ?? `The node answered ${answer.status}.`) + (details ? ` (${details})` : "")), id, json);
+    throw new ApiError(answer.status, plainly((e.message ?? `The node answered ${answer.status}.`) + (details ? ` (${details})` : ""), e.reason), id, json);
   }
   if (method === "GET" && path.startsWith("v1/")) setStale(answer.headers.get("X-Stale") === "true");
   return json as T;

@@ -6,7 +6,7 @@ import { exact, field, pairs, plural } from "./format";
 import { stopped } from "./models";
 import { Answer, Panel, Scroll, When } from "./parts";
 import { One } from "./ranking";
-import { commonOffers, inputs, useRecalled, type Recalled } from "./recall";
+import { inputs, useOfferNames, useRecalled, type Recalled } from "./recall";
 
 const link = (customer: string) => `#/customers/${encodeURIComponent(customer)}`;
 
@@ -16,7 +16,7 @@ export function Customers({ id = "" }: { id?: string }) {
   const [chosen, setChosen] = useState<any>();
   const history = useGet<any>(`v1/interaction-history?limit=20${id && "&customerId=" + encodeURIComponent(id)}${cursor && "&cursor=" + encodeURIComponent(cursor)}`);
   const models = useGet<any[]>("+v1/algorithm-models"), page = history.data;
-  const offers: any[] = useGet<any>(commonOffers).data?.data ?? [], name = (row: any): string => offers.find((o) => o.offerId === row.offerId)?.name ?? row.offerId;
+  const names = useOfferNames(), name = (row: any): string => names(row.offerId);
   const count = page && (cursor || page.pagination.hasMore ? "more than 20 recorded outcomes" : plural(page.data.length, "recorded outcome"));
   return (
     <div>

@@ -7,7 +7,7 @@ import { sinceYesterday, Today, week } from "./today";
 import { Models } from "./models";
 import { Model } from "./model";
 import { Tests } from "./tests";
-import { Test } from "./test";
+import { isOptimization, Test } from "./test";
 import { leaveSandbox } from "./crowd";
 import { Customers } from "./customer";
 import { Play } from "./play";
@@ -129,7 +129,8 @@ function App() {
   const looks = who?.tenantId && who.role !== "service";
   useEffect(() => (looks ? follow() : undefined), [looks]);
   const page = pages.find(([id]) => id === path[0]) ?? pages[0];
-  useEffect(() => { document.title = `${page[1]} · praetor`; }, [page]);
+  const name = useGet<{ name: string }>(looks ? subject(path) : null).data?.name;
+  useEffect(() => { document.title = [name, page[1], "praetor"].filter(Boolean).join(" · "); }, [name, page]);
   if (offered) return <Offer key={offered} />;
   if (!session.key) return <SignIn />;
   return (
@@ -150,6 +151,12 @@ function App() {
       </main>
     </Identity.Provider>
   );
+}
+
+/** The model or test that a page is about. Its page reads the same path, so it is asked for once. */
+function subject([page, id]: string[]): string | null {
+  if (!id || (page !== "models" && page !== "tests")) return null;
+  return `${page === "models" ? "v1/algorithm-models" : isOptimization(id) ? "v2/optimizations" : "v1/experiments"}/${encodeURIComponent(id)}`;
 }
 
 function view([page, id]: string[]) {

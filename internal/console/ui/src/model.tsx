@@ -1,7 +1,7 @@
 // Is this model good, and why does it score as it does?
 import { h } from "preact";
 import { useState } from "preact/hooks";
-import { due, snoozed, Snooze, told } from "./alerts";
+import { due, phase, snoozed, Snooze, told } from "./alerts";
 import { call, refresh, useGet } from "./api";
 import { Calibration, Interval, Lines, niceMax, off, Scale } from "./chart";
 import { auc, day, modelType, num, pct, plural, signed } from "./format";
@@ -9,6 +9,7 @@ import { Actions, Tested } from "./model-actions";
 import { Inputs } from "./inputs";
 import { Act, ActionsHead, Answer, Dialog, Marked, Panel, Problem, Scroll, Waiting, When, type Mark } from "./parts";
 import { role, worst } from "./models";
+import { useOfferNames } from "./recall";
 import { ByDay } from "./today";
 import { against, isOpen, latest, resultsOf, takesPart } from "./verdict";
 
@@ -26,7 +27,7 @@ export function Model({ id }: { id: string }) {
       {test && (loss || isOpen(test)) && <section><Tested test={test} /></section>}
       {m.fault && <p class="problem">It could not apply entry {num(m.fault.index)} of the log: {m.fault.reason}. Restore a version or reset its learning to bring it back.</p>}
       {alerts.length > 0 && <ul class="needs">{alike(alerts).map(([a, ...more]) => (
-        <li><Marked as={a.severity as Mark} /><div><strong class="text">{told([a, ...more])}</strong><p>Since {day(a.since)}. Good when {a.goodWhen}. {!due(a) && snoozed(a)}</p></div><span class="does"><Snooze alerts={[a, ...more]} /></span></li>
+        <li><Marked as={a.closing ? "info" : a.severity as Mark} /><div><strong class="text">{told([a, ...more])}</strong><p>Since {day(a.since)}. Good when {a.goodWhen}. {!due(a) && snoozed(a)}</p></div><span class="does"><Snooze alerts={[a, ...more]} /></span></li>
       ))}</ul>}
       <div class="model">
         <Panel title="Does what it promises come?" note={monitoring.data && promise(monitoring.data.total.calibration)} of={monitoring}>
@@ -51,7 +52,7 @@ export function Model({ id }: { id: string }) {
         </Panel>
       </div>
       {bandit && <Concentration days={bandit.days} />}
-      <Evidence model={m} path={path} />
+      {adapts(m) && <Evidence model={m} path={path} />}
       <Versions model={m} path={path} />
     </div>
   );
@@ -68,7 +69,7 @@ function useTest(m: any): { test: any; loss?: string } {
 function alike(alerts: any[]): any[][] {
   const groups = new Map<string, any[]>();
   for (const a of alerts) {
-    const key = [a.rule, a.severity, a.snoozedUntil].join();
+    const key = [a.rule, a.severity, phase(a)].join();
     groups.set(key, [...(groups.get(key) ?? []), a]);
   }
   return [...groups.values()];
@@ -80,9 +81,9 @@ function state(m: any, monitoring: any, loss?: string): string {
   if (m.status === "archived") return `${m.name} is archived`;
   if (loss) return `${m.name} ${loss}`;
   if (!monitoring) return m.name;
-  const alert = worst(monitoring.alerts.filter(due));
+  const broken = monitoring.alerts.filter((a: any) => !a.closing), alert = worst(broken.filter(due));
   if (alert && alert.severity !== "info") return `${m.name} needs attention`;
-  if (monitoring.alerts.some((a: any) => a.severity !== "info")) return `${m.name} has a snoozed alert`;
+  if (broken.some((a: any) => a.severity !== "info")) return `${m.name} has a snoozed alert`;
   if (!monitoring.total.responses) return `${m.name} has no answers to be judged by`;
   return loss === undefined ? m.name : `${m.name} is fine`;
 }
@@ -106,19 +107,22 @@ const because: Record<string, string> = {
   best: "is best", little_to_lose: "is as good as any", undecided: "leads, but it is not decided", little_evidence: "leads, on little evidence",
 };
 
+/** Names need not be unique, and alerts have ids: so the id stays. */
+const OfferHead = ({ id, name }: { id: string; name: string }) => <th scope="row">{name}{name !== id && <small> {id}</small>}</th>;
+
 /** The arms of a bandit: what it believes of each, and how often it shows them. */
 function Arms({ bandit, contextual }: { bandit: any; contextual: boolean }) {
   const max = niceMax(Math.max(...bandit.arms.map((a: any) => a.upper), 0));
-  const v = bandit.verdict;
+  const v = bandit.verdict, name = useOfferNames();
   return (
     <section>
-      <h2>What it believes <small>{v && bandit.arms.length ? `${v.offerId} ${because[v.because]}` : "of each offer"}</small></h2>
+      <h2>What it believes <small>{v && bandit.arms.length ? `${name(v.offerId)} ${because[v.because]}` : "of each offer"}</small></h2>
       {!bandit.arms.length ? <p class="quiet">It has decided nothing this week.</p> : <Scroll label="Offers">
         <table>
           <thead><tr><th scope="col">Offer</th><th scope="col" class="n">Shown</th><th scope="col" class="n">Accepted</th><th scope="col" class="chart"><span class="sr">Range</span><Scale max={max} /></th><th scope="col" class="n">Chance to be best</th></tr></thead>
           <tbody>{bandit.arms.map((a: any) => (
             <tr>
-              <th scope="row">{a.offerId}</th><td class="n">{pct(a.share)}</td><td class="n strong">{pct(a.rate)}</td>
+              <OfferHead id={a.offerId} name={name(a.offerId)} /><td class="n">{pct(a.share)}</td><td class="n strong">{pct(a.rate)}</td>
               <td class="chart"><Interval value={a.rate} lower={a.lower} upper={a.upper} max={max} tone={a.offerId === v?.offerId && v.converged ? "more" : ""} /><span class="sr">{pct(a.lower)} to {pct(a.upper)}</span></td>
               <td class="n">{pct(a.probabilityBest)}</td>
             </tr>
@@ -132,23 +136,24 @@ function Arms({ bandit, contextual }: { bandit: any; contextual: boolean }) {
 
 /** How much of each day went to its leading offer: a bandit that has made up its mind shows one. */
 function Concentration({ days }: { days: any[] }) {
-  const shown = [...days].reverse().filter((d) => d.served); // newest first
+  const name = useOfferNames(), shown = [...days].reverse().filter((d) => d.served); // newest first
   if (shown.length < 2) return null;
   return (
     <section>
       <h2>Has it made up its mind? <small>the share of the offer that was shown most, by day</small></h2>
-      <Lines what="share of the offer that was shown most" max={1} labels={shown.map((d) => `${day(d.date)}, ${d.leader}`)} lines={[{ name: "Share", values: shown.map((d) => d.leaderShare) }]} />
+      <Lines what="share of the offer that was shown most" max={1} labels={shown.map((d) => `${day(d.date)}, ${name(d.leader)}`)} lines={[{ name: "Share", values: shown.map((d) => d.leaderShare) }]} />
     </section>
   );
 }
 
+const adapts = (m: any): boolean => ["thompson_bandit", "epsilon_greedy", "contextual_bandit"].includes(m.modelType) || ["ladder", "blend"].includes(m.learningConfig?.adaptive);
+
 /** Offers that the model has evidence of, and those among them that are paused. */
 function Evidence({ model, path }: { model: any; path: string }) {
-  const adapts = ["thompson_bandit", "epsilon_greedy", "contextual_bandit"].includes(model.modelType) || ["ladder", "blend"].includes(model.learningConfig?.adaptive);
-  const evidence = useGet<any>(adapts ? path + "/adaptations?scope=offer&limit=100" : null);
+  const evidence = useGet<any>(path + "/adaptations?scope=offer&limit=100");
   const [asked, setAsked] = useState<any>();
   const [error, setError] = useState<Error>();
-  if (!adapts) return null;
+  const name = useOfferNames();
   const change = (row: any, action: string) => call("POST", path + "/reset-offer", { scope: "offer", scopeId: row.scopeId, action, reason: "from the console" });
   const resume = async (row: any) => {
     setError(undefined);
@@ -161,12 +166,12 @@ function Evidence({ model, path }: { model: any; path: string }) {
         <Scroll label="Offers it learns"><table>
           <thead><tr><th scope="col">Offer</th><th scope="col" class="n">Evidence</th><th scope="col" class="n">Accepted</th><th scope="col" class="n wide">From</th><th scope="col" class="n wide">To</th><th scope="col">State</th><ActionsHead needs="editor" /></tr></thead>
           <tbody>{d.data.map((r: any) => (
-            <tr><th scope="row">{r.scopeId}</th><td class="n">{num(r.evidence)}</td><td class="n strong">{pct(r.rate)}</td><td class="n wide">{pct(r.ciLower)}</td><td class="n wide">{pct(r.ciUpper)}</td>
+            <tr><OfferHead id={r.scopeId} name={name(r.scopeId)} /><td class="n">{num(r.evidence)}</td><td class="n strong">{pct(r.rate)}</td><td class="n wide">{pct(r.ciLower)}</td><td class="n wide">{pct(r.ciUpper)}</td>
               <td class="quiet">{r.paused ? "paused" : r.maturity}</td>
-              <td class="n">{r.paused ? <Act inRow needs="editor" label={`Resume ${r.scopeId}`} onClick={() => resume(r)}>Resume</Act> : <Act inRow needs="editor" label={`Pause ${r.scopeId}`} onClick={() => setAsked(r)}>Pause</Act>}</td></tr>
+              <td class="n">{r.paused ? <Act inRow needs="editor" label={`Resume ${name(r.scopeId)}`} onClick={() => resume(r)}>Resume</Act> : <Act inRow needs="editor" label={`Pause ${name(r.scopeId)}`} onClick={() => setAsked(r)}>Pause</Act>}</td></tr>
           ))}</tbody>
         </table></Scroll>
-        {asked && <Dialog title={`Pause ${asked.scopeId}?`} confirm={`Pause ${asked.scopeId}`} run={() => change(asked, "pause")} close={() => setAsked(undefined)}>
+        {asked && <Dialog title={`Pause ${name(asked.scopeId)}?`} confirm={`Pause ${name(asked.scopeId)}`} run={() => change(asked, "pause")} close={() => setAsked(undefined)}>
           <p>{model.name} goes on to rank it, with the rate that it has now, and learns nothing more about it until somebody resumes it.</p>
         </Dialog>}
       </div>}

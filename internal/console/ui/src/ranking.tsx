@@ -81,16 +81,18 @@ export function One({ model, offers, fields = [], real, past, round, as, tell }:
         </tr></thead>
         <tbody>{scores.map((s: any) => {
           const offer = offers.find((o) => o.id === s.offerId)!, name = offer.name ?? offer.id, change = before ? likely(s) - before.get(s.offerId)! : 0;
+          // The ranking's `missing` has only what no offer has.
+          const lacks = (input: string): boolean => ranking.missing?.includes(input) || (who[input] == null && offers.some((o) => has(o, input)) && !has(offer, input));
           return (
             <Fragment key={s.offerId}>
               <tr>
                 <th scope="row">{name} {past?.offerId === offer.id && <strong>(this one)</strong>}<small>{pairs(offer.attributes ?? {})}</small></th><td class="n strong">{fixed(model) ? likely(s).toFixed(3) : pct(likely(s))}</td>
                 {valued && <td class="n strong">{amount(s.expectedValue)}</td>}
                 {!past && <td class="n">{Math.abs(change) >= 0.0005 ? <span class="news">{points(change)}</span> : before ? <span class="quiet">as before</span> : ""}</td>}
-                <td class="wide"><Reasons of={s} /></td>
+                <td class="wide"><Reasons of={s} lacks={lacks} /></td>
                 {!past && <td class="n answers"><Act inRow needs="editor" label={`Yes to ${name}`} onClick={() => say(offer, true)}>Yes</Act> <Act inRow needs="editor" label={`No to ${name}`} onClick={() => say(offer, false)}>No</Act></td>}
               </tr>
-              <tr class="narrow"><td colSpan={5}><Reasons of={s} /></td></tr>
+              <tr class="narrow"><td colSpan={5}><Reasons of={s} lacks={lacks} /></td></tr>
             </Fragment>
           );
         })}</tbody>
@@ -127,11 +129,14 @@ function Input({ field: f, value: v, set }: { field: Field; value: unknown; set:
   return <label>{field(f.name)}<select value={String(v)} onChange={(e) => set(e.currentTarget.value)}>{f.values!.map((x) => <option>{x}</option>)}</select></label>;
 }
 
-/** What tells an offer from the others: what all share ranks nothing. */
-function Reasons({ of }: { of: any }) {
+const has = (offer: Offer, input: string): boolean => Object.entries(offer.attributes ?? {}).some(([name, v]) => v != null && [name, "offer." + name].includes(input));
+
+/** What tells an offer from the others: what all share ranks nothing. That an input is missing can be a reason too. */
+function Reasons({ of, lacks }: { of: any; lacks: (input: string) => boolean }) {
+  const named = (input: string): string => (input === "offer.id" ? "the offer itself" : field(input) + (lacks(input) ? " is not known" : ""));
   const reasons = (of.reasons ?? []).filter((r: any) => Math.abs(r.contribution) > 0.01).slice(0, 3);
   if (!reasons.length) return <span class="quiet">{of.reasons ? "nothing sets it apart" : "this model gives no reasons"}</span>;
   return <span class="reasons">{reasons.map((r: any) => (
-    <span class={r.contribution > 0 ? "more" : "less"}>{r.rule ?? (r.field === "offer.id" ? "the offer itself" : field(r.field))}<i style={{ width: `${Math.min(Math.abs(r.contribution) * 30, 48) + 2}px` }} /><span class="sr">{r.contribution > 0 ? "speaks for it" : "speaks against it"}</span></span>
+    <span class={r.contribution > 0 ? "more" : "less"}>{r.rule ?? r.field.split(" × ").map(named).join(" × ")}<i style={{ width: `${Math.min(Math.abs(r.contribution) * 30, 48) + 2}px` }} /><span class="sr">{r.contribution > 0 ? "speaks for it" : "speaks against it"}</span></span>
   ))}</span>;
 }

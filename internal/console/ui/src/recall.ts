@@ -1,7 +1,7 @@
 // Offers and customers as the application sends them. The engine has no catalogue of either, so they
 // are read from recorded outcomes. These do not have the offers' values.
 import { useEffect, useState } from "preact/hooks";
-import { call, type Resource } from "./api";
+import { call, useGet, type Resource } from "./api";
 
 export interface Offer { id: string; name?: string; categoryId?: string; attributes?: object }
 export interface Field { name: string; kind: string; values?: string[]; start: unknown }
@@ -12,7 +12,13 @@ export const channel = "channel.id";
 export const mostOffers = 12;
 
 /** The offers with most answers, and their names. */
-export const commonOffers = "v1/offers?days=28&order=responses&limit=100";
+const commonOffers = "v1/offers?days=28&order=responses&limit=100";
+
+/** What offers are called; the id for those that are not among the common ones. */
+export function useOfferNames(): (id: string) => string {
+  const offers: any[] = useGet(commonOffers).data?.data ?? [];
+  return (id) => offers.find((o) => o.offerId === id)?.name ?? id;
+}
 
 /** What an interaction says of its customer. */
 export const inputs = (row: any): Record<string, unknown> => ({ ...row.attributes, ...row.context, ...(row.channelId && { [channel]: row.channelId }) });

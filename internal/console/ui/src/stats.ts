@@ -94,6 +94,19 @@ export function roseFrom(week: Count & { previous: Count }, last: Count, z: numb
   return before && noes(before);
 }
 
+/** The run of days, which come newest first, on which an offer most surely had less than half of its share of
+ *  noes on the other days and in the week before. The loss may have ended: its yeses are still in the week's share. */
+export function lostNoes(week: Count & { previous: Count }, days: Count[], z: number): { newest: number; oldest: number; during: Count } | undefined {
+  let found, least = 1;
+  for (let newest = 0; newest < days.length; newest++) {
+    for (let oldest = newest; oldest < days.length; oldest++) {
+      const during = { ...add(days.slice(newest, oldest + 1)), designEffect: week.designEffect }, upper = interval(noes(during), z)[1];
+      if (contacts(days[newest]) && upper < least && roseFrom(week, during, z)) [found, least] = [{ newest, oldest, during }, upper];
+    }
+  }
+  return found;
+}
+
 /** For how many of the last days, which come newest first, a lead of the whole test is in doubt: the leader
  *  is surely behind, or the other has stopped getting yeses (`stopped`). A lead that only grows or shrinks is none of these. */
 export function turn(leader: Count[], other: Count[]): { days: number; stopped: boolean; leader: Count; other: Count } | undefined {
@@ -119,10 +132,41 @@ function suspect(o: Count & { previous: Count }, z: number): boolean {
   return upper < least / 2 || lower > most * 2;
 }
 
+const minus = (total: Count, parts: Count[]): Count =>
+  parts.reduce((a, o) => ({ positives: a.positives - o.positives, responses: a.responses - o.responses, impressions: (a.impressions ?? 0) - (o.impressions ?? 0) }), total);
+
 /** The share of yes that offers are compared with, and the offers that it leaves out. What happened to
  *  half of the offers or more is no fault of a feed. */
 export function average<T extends Count & { previous: Count }>(total: Count, offers: T[]): { mean: number; without: T[] } {
-  const z = together(offers.length), without = offers.filter((o) => suspect(o, z));
-  const rest = without.reduce<Count>((a, o) => ({ positives: a.positives - o.positives, responses: a.responses - o.responses, impressions: (a.impressions ?? 0) - (o.impressions ?? 0) }), total);
+  const z = together(offers.length), without = offers.filter((o) => suspect(o, z)), rest = minus(total, without);
   return 2 * without.length < offers.length && contacts(rest) > 0 ? { mean: share(rest), without } : { mean: share(total) || 0, without: [] };
+}
+
+export interface Channel extends Count { channelId: string }
+type ByChannel = Count & { channels?: Channel[] };
+
+/** Whether offers are compared within channels. Not where a channel has a real part of the yeses and no no:
+ *  its noes or impressions are recorded under another, so no channel's share is true. */
+export function comparable(channels: Channel[]): boolean {
+  const yeses = add(channels).positives;
+  return channels.length > 1 && !channels.some((c) => c.positives === contacts(c) && c.positives > yeses / 20);
+}
+
+/** The share of yes that the average offer would get, if it were shown in the channels of this one (indirect
+ *  standardization). `mean` is for channels that are not listed; the offers `without` are in no average. */
+export function expected(offer: ByChannel, channels: Channel[], mean: number, without: ByChannel[]): number {
+  const own = offer.channels ?? [];
+  const yeses = own.reduce((sum, c) => {
+    const same = (o: Channel) => o.channelId === c.channelId, all = channels.find(same);
+    const rest = all && minus(all, without.flatMap((o) => o.channels?.filter(same) ?? []));
+    return sum + contacts(c) * (rest && contacts(rest) > 0 ? share(rest) : mean);
+  }, contacts(minus(offer, own)) * mean);
+  return contacts(offer) ? yeses / contacts(offer) : mean;
+}
+
+/** An offer's yeses over those that are expected of it. Ten more on both sides keep a lucky few from leading,
+ *  and never put an offer on the other side of 1. */
+export function merit(offer: Count, expectedShare: number): number {
+  const prior = 10 * (offer.designEffect ?? 1);
+  return (offer.positives + prior) / (expectedShare * contacts(offer) + prior);
 }

@@ -11,7 +11,9 @@ import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
 import { conclusion, disagreement, ends, isOpen, openTest, resultsOf, takesPart, useNames, variantName } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
-export const Test = ({ id }: { id: string }) => (/^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id) ? <Optimization id={id} /> : <Experiment id={id} />);
+export const isOptimization = (id: string): boolean => /^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id);
+
+export const Test = ({ id }: { id: string }) => (isOptimization(id) ? <Optimization id={id} /> : <Experiment id={id} />);
 
 function Experiment({ id }: { id: string }) {
   const path = `v1/experiments/${encodeURIComponent(id)}`;

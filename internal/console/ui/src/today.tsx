@@ -1,25 +1,26 @@
 // What works, and what needs somebody?
 import { h, Fragment } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { due, grouped, snoozed, Snooze, told } from "./alerts";
+import { due, grouped, said, snoozed, Snooze, told } from "./alerts";
 import { base, useGet, useGets } from "./api";
 import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
-import { day, days, list, num, pct, plural, points } from "./format";
+import { amount, day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { average, change, contacts, differ, fellFrom, interval, missed, roseFrom, share, together, type Count } from "./stats";
+import { average, change, comparable, contacts, differ, expected, fellFrom, interval, lostNoes, merit, missed, roseFrom, share, together, type Channel, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, resultsOf, type Conclusion } from "./verdict";
 
 interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number; doubts?: Doubts }
 interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
-interface Offer extends Figures { offerId: string; name: string; categoryId: string; previous: Figures }
+interface Offer extends Figures { offerId: string; name: string; categoryId: string; previous: Figures; channels?: Channel[]; days?: Count[] }
 interface Offers {
   total: Figures; previous: Figures; days: (Figures & { date: string })[]; // newest first
+  channels?: Channel[];
   data: Offer[]; pagination: { total: number; hasMore: boolean; cursor: string | null };
 }
 /** What the first page begins with. */
-export const week = "v1/offers?days=7&limit=100", sinceYesterday = "v1/offers?days=2&limit=100&order=responses";
+export const week = "v1/offers?days=7&limit=100&details=true", sinceYesterday = "v1/offers?days=2&limit=100&order=responses";
 
 interface Fall { offer: Offer; before: Count; since: Count; ofNoes: boolean }
 
@@ -74,9 +75,25 @@ function tone(o: Offer, all: Offers, mean: number): Tone {
   return all.pagination.total < 2 ? "" : lower > mean ? "more" : upper < mean ? "less" : "";
 }
 
+/** What offers are compared with. A channel can matter more than the offer, so each has the average of its own channels. */
+function baseline(all: Offers) {
+  const { mean, without } = average(all.total, all.data), byChannel = comparable(all.channels ?? []);
+  const of = (o: Offer): number => (byChannel ? expected(o, all.channels!, mean, without) : mean);
+  /** The API orders by the share of all channels together. */
+  const ordered = (offers: Offer[], order: string): Offer[] => {
+    const sign = order === "best" ? 1 : order === "worst" ? -1 : 0, merits = new Map(offers.map((o) => [o, sign * merit(o, of(o))]));
+    return byChannel && sign ? [...offers].sort((a, b) => Number(!contacts(a)) - Number(!contacts(b)) || merits.get(b)! - merits.get(a)!) : offers;
+  };
+  return { mean, without, byChannel, of, ordered };
+}
+type Baseline = ReturnType<typeof baseline>;
+
+/** The days of the week on which an offer seems to have lost its noes. */
+const loss = (o: Offer, all: Offers) => lostNoes(o, o.days ?? [], together(all.pagination.total));
+
 function best(all: Offers, falls: Fall[], silent: (o: Offer) => boolean): Offer | undefined {
-  const { mean, without } = average(all.total, all.data);
-  return all.data.find((o) => !without.includes(o) && !silent(o) && !falls.some((f) => same(f.offer, o)) && tone(o, all, mean) === "more");
+  const { without, of, ordered } = baseline(all);
+  return ordered(all.data, "best").find((o) => tone(o, all, of(o)) === "more" && !without.includes(o) && !silent(o) && !falls.some((f) => same(f.offer, o)) && !loss(o, all));
 }
 
 /** Whether the share is another than it was, since when, and because of which offers. */
@@ -110,56 +127,81 @@ function Works() {
   const [order, setOrder] = useState("best");
   const offers = useGet<Offers>(order === "best" ? week : `${week}&order=${order}`), first = useGet<Offers>(week).data, falls = useFalls(), silent = useSilent();
   const [last, setLast] = useState<Offers>(); // while another order loads
+  const [values, setValues] = useState<Values>();
   const shown = offers.data ?? last;
   useEffect(() => { if (offers.data) setLast(offers.data); }, [offers.data]);
   if (!shown) return offers.error ? <Problem error={offers.error} again={offers.again} /> : <Waiting rows={8} />;
-  const { mean, without } = average((first ?? shown).total, (first ?? shown).data);
+  const base = baseline(first ?? shown), { mean, without, byChannel } = base;
   // An offer with few answers has a range so wide that it would press the others together.
-  const max = Math.min(niceMax(Math.max(...shown.data.map((o) => (contacts(o) >= 30 ? range(o, shown)[1] : o.rate ?? 0)), mean * 1.5)), 1);
+  const max = Math.min(niceMax(Math.max(...shown.data.map((o) => (contacts(o) >= 30 ? Math.max(range(o, shown)[1], base.of(o)) : o.rate ?? 0)), mean * 1.5)), 1);
   const winner = first && best(first, falls, silent);
   return (
     <section>
       <div class="head">
-        <h2>What works <small>{winner ? `${winner.name} stands out above the average` : shown.pagination.total > 1 && "no offer stands out above the average"}</small></h2>
-        {shown.data.length > 8 && <label class="inline">Order <select value={order} onChange={(e) => setOrder(e.currentTarget.value)}>{orders.map(([id, name]) => <option value={id}>{name}</option>)}</select></label>}
+        <h2>What works <small>{winner ? `${winner.name} stands out above the average${byChannel ? " of its channels" : ""}` : shown.pagination.total > 1 && "no offer stands out above the average"}</small></h2>
+        {shown.data.length > 8 && <label class="inline">Order <select value={order} onChange={(e) => setOrder(e.currentTarget.value)}>{orders.map(([id, name]) => <option value={id}>{byChannel ? name.replace("chance", "chance and channel") : name}</option>)}</select></label>}
       </div>
+      <p class="why">This counts yeses, not what they are worth: an offer with fewer yeses may earn more.{" "}
+        {!values && <button type="button" class="link" onClick={() => setValues(new Map())}>Compare by value</button>}</p>
+      <p class="why">It is not an A/B test. Models and bandits show different offers to different customers, so the last offer may be the best one for those who get it.
+        Before you drop one, try some customers in <a href="#/play/models">Play</a>.</p>
       <Scroll label="What works">
-        <table>
+        <table class={byChannel ? "by-channel" : undefined}>
           <thead><tr>
             <th scope="col">Offer</th><th scope="col" class="wide">Category</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Accepted</th>
-            <th scope="col" class="chart"><span class="sr">Range that chance explains</span><Scale max={max} mean={mean} /></th>
+            <th scope="col" class="chart"><span class="sr">Range that chance explains</span><Scale max={max} mean={byChannel ? undefined : mean} /></th>
+            {values && <Fragment><th scope="col" class="n">Value of a yes</th><th scope="col" class="n">Earns per 100</th></Fragment>}
             <th scope="col" class="n wide">Points to last week</th>
           </tr></thead>
-          <tbody><Rows key={order} offers={shown} order={order} max={max} mean={mean} /></tbody>
+          <tbody><Rows key={order} offers={shown} order={order} max={max} base={base} values={values} setValues={setValues} /></tbody>
         </table>
       </Scroll>
+      {byChannel && <p class="quiet">Each offer is compared with the average of the channels where it was shown: the thin mark. So a lower share can be the better one.{shown.pagination.hasMore && " That order holds within each hundred rows."}</p>}
+      {!byChannel && shown.channels?.[1] && <p class="quiet">Channels are not compared: one of them has yeses and no noes. Send the same channel with all outcomes of a decision.</p>}
+      {values && <p class="quiet">Enter what a yes is worth to you; it is not stored. An offer earns that times its share of yes, per 100 customers who answered or saw it.{byChannel && " Compare offers within one channel."}</p>}
       {without.length > 0 && <p class="quiet">The average leaves out {list(without.map((o) => o.name))}: there are no noes, or the share is far from last week's. Check that all answers arrive.</p>}
-      <p class="quiet">The ranges are wider where the same customers answer again and again. Offers are shown to different customers. What one of them would rather have, <a href="#/play">Play</a> says.</p>
+      <p class="quiet">The ranges are wider where the same customers answer again and again.</p>
     </section>
   );
 }
 
+/** What a yes is worth, by offer, as it was typed. */
+type Values = Map<string, string>;
+interface RowsProps { offers: Offers; order: string; max: number; base: Baseline; values?: Values; setValues: (v: Values) => void }
+
 /** A hundred offers, and the next hundred for who asks for them. */
-function Rows({ offers, order, max, mean }: { offers: Offers; order: string; max: number; mean: number }) {
+function Rows(props: RowsProps) {
+  const { offers, order, max, base, values, setValues } = props;
   const [more, setMore] = useState(false), falls = useFalls(), silent = useSilent();
-  const rows = order === "best" ? [...offers.data].sort((a, b) => Number(silent(a)) - Number(silent(b))) : offers.data;
+  const ordered = base.ordered(offers.data, order), rows = order === "best" ? [...ordered].sort((a, b) => Number(silent(a)) - Number(silent(b))) : ordered;
+  const worth = (o: Offer): number | undefined => (values?.get(o.offerId) ? 100 * Number(values.get(o.offerId)) : undefined);
   const next = useGet<Offers>(more && offers.pagination.cursor ? `${week}&order=${order}&cursor=${encodeURIComponent(offers.pagination.cursor)}` : null);
   return (
     <Fragment>
       {rows.map((o) => (
         <tr key={o.offerId + "/" + o.categoryId}>
-          <th scope="row">{o.name} <small>{silent(o) ? "no answer since yesterday" : remark(o, offers, mean, falls)}</small></th>
+          <th scope="row">{o.name} <small>{silent(o) ? "no answer since yesterday" : remark(o, offers, base.of(o), falls)}</small>{base.byChannel && <Channels of={o} worth={worth(o)} />}</th>
           <td class="wide quiet">{o.categoryId}</td>
           <td class="n">{num(o.responses)}{o.impressions > o.responses && <small> of {num(o.impressions)} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
-          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={mean} tone={silent(o) || falls.some((f) => same(f.offer, o)) ? "" : tone(o, offers, mean)} />}
-            <span class="sr">{range(o, offers).map(pct).join(" to ")}</span></td>
+          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) ? "" : tone(o, offers, base.of(o))} />}
+            <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, its channels have ${pct(base.of(o))}`}</span></td>
+          {values && <Fragment>
+            <td class="n"><input type="number" step="any" min="0" aria-label={`Value of a yes to ${o.name}`} value={values.get(o.offerId) ?? ""} onInput={(e) => setValues(new Map(values).set(o.offerId, e.currentTarget.value))} /></td>
+            <td class="n strong">{o.rate != null && worth(o) != null ? <Fragment>{amount(o.rate * worth(o)!)}<small class="below">{range(o, offers).map((r) => amount(r * worth(o)!)).join(" to ")}</small></Fragment> : "–"}</td>
+          </Fragment>}
           <td class="n wide">{moved(o, offers)}</td>
         </tr>
       ))}
-      {next.data ? <Rows offers={next.data} order={order} max={max} mean={mean} /> : offers.pagination.hasMore && <tr><td colSpan={6}><button type="button" onClick={() => setMore(true)}>Show 100 more of {num(offers.pagination.total)}</button></td></tr>}
+      {next.data ? <Rows {...props} offers={next.data} /> : offers.pagination.hasMore && <tr><td colSpan={values ? 8 : 6}><button type="button" onClick={() => setMore(true)}>Show 100 more of {num(offers.pagination.total)}</button></td></tr>}
     </Fragment>
   );
+}
+
+/** An offer in its largest channels. */
+function Channels({ of, worth }: { of: Offer; worth?: number }) {
+  const largest = [...(of.channels ?? [])].sort((a, b) => contacts(b) - contacts(a)).slice(0, 4).sort((a, b) => a.channelId.localeCompare(b.channelId));
+  return <Fragment>{largest.map((c) => <small class="below">{c.channelId || "no channel"} {pct(share(c))} of {num(contacts(c))}{worth != null && `, earns ${amount(share(c) * worth)}`}</small>)}</Fragment>;
 }
 
 function moved(o: Offer, all: Offers) {
@@ -170,6 +212,8 @@ function moved(o: Offer, all: Offers) {
 function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   const fall = falls.find((f) => same(f.offer, o));
   if (fall) return `${fall.ofNoes ? "rose" : "fell"} to ${pct(share(fall.since))} since yesterday`;
+  const lost = loss(o, all);
+  if (lost) return `may be too high: ${pct(share(lost.during))} were a yes ${lost.oldest > lost.newest ? `from ${day(all.days[lost.oldest].date)} to` : "on"} ${day(all.days[lost.newest].date)}, as if noes got lost`;
   // Doubts matter where they could move the rate out of its range.
   const d = o.doubts, n = contacts(o);
   if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";
@@ -219,8 +263,8 @@ function Needs() {
         </ul>
       )}
       {(Math.max(open.length, live.length) > mostResults || optimizations.data?.total > 100) && <p class="quiet">Not all running tests were checked: see <a href="#/tests">Tests</a>.</p>}
-      {later.length > 0 && <details><summary>{plural(later.length, "snoozed alert")}</summary><ul class="needs">{later.map((a) => (
-        <li><Marked as={a.severity} /><div><strong>{names.get(a.modelId) ?? a.modelKey}</strong><p>{told([a])}. {snoozed(a)}</p></div><span class="does"><Snooze alerts={[a]} /></span></li>
+      {later.length > 0 && <details><summary>{plural(later.length, "snoozed alert")}</summary><ul class="needs">{grouped(later).map((found) => ofAlerts(found, names)).map((n) => (
+        <li><Marked as={n.mark} /><div><strong>{n.title}</strong><p>{n.text} {snoozed(n.alerts![0])}</p></div><span class="does"><Snooze alerts={n.alerts!} /></span></li>
       ))}</ul></details>}
     </section>
   );
@@ -239,9 +283,9 @@ function ofFalls(falls: Fall[]): Need[] {
 function ofAlerts(alerts: any[], names: Map<string, string>): Need {
   const first = alerts[0], name = (a: any): string => names.get(a.modelId) ?? a.modelKey;
   const each = [...new Map(alerts.map((a) => [a.modelId, a])).values()], text = told(alerts);
-  const need = { alerts, mark: worst(alerts).severity, link: `#/models/${first.modelId}` };
+  const need = { alerts, mark: first.closing ? "info" : worst(alerts).severity, link: `#/models/${first.modelId}` };
   if (each.length === 1) return { ...need, title: name(first), text: text + ".", action: "See the model" };
-  const same = alerts.every((a) => a.rule === "predictor_psi" || text.includes(told([a])));
+  const same = alerts.every((a) => a.rule === "predictor_psi" || text.includes(said([a])));
   return { ...need, title: first.family, text: `${each.length > 3 ? plural(each.length, "model") : list(each.map(name))}: ${text}.${same ? "" : ` The figures are of ${name(first)}.`}`, action: "See a model" };
 }
 

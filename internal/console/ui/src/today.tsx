@@ -198,10 +198,10 @@ function Rows(props: RowsProps) {
   );
 }
 
-/** An offer in its largest channels. */
+/** An offer in its largest channels. A share of fewer than 30 would mislead without its range. */
 function Channels({ of, worth }: { of: Offer; worth?: number }) {
-  const largest = [...(of.channels ?? [])].sort((a, b) => contacts(b) - contacts(a)).slice(0, 4).sort((a, b) => a.channelId.localeCompare(b.channelId));
-  return <Fragment>{largest.map((c) => <small class="below">{c.channelId || "no channel"} {pct(share(c))} of {num(contacts(c))}{worth != null && `, earns ${amount(share(c) * worth)}`}</small>)}</Fragment>;
+  const largest = (of.channels ?? []).filter((c) => contacts(c) >= 30).sort((a, b) => contacts(b) - contacts(a)).slice(0, 4).sort((a, b) => a.channelId.localeCompare(b.channelId));
+  return <div class="channels">{largest.map((c) => <small>{c.channelId || "no channel"} {pct(share(c))} of {num(contacts(c))}{worth != null && `, earns ${amount(share(c) * worth)}`}</small>)}</div>;
 }
 
 function moved(o: Offer, all: Offers) {

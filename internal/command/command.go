@@ -110,6 +110,9 @@ const LevelBounded = 9
 // LevelNewOffers is the level from which evidence has a bayesian model's score of a new offer as that of a missing one.
 const LevelNewOffers = 11
 
+// LevelRareValues is the level of the config keys smoothing and biasLearningRate.
+const LevelRareValues = 12
+
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
 const LevelMoves = 12

@@ -103,7 +103,19 @@ func (s *Registry) CreateModel(ctx context.Context, w core.Write, f catalogue.Mo
 	if err := s.recall(ctx, w.Principal.TenantID, &c); err != nil {
 		return nil, core.Receipt{}, err
 	}
-	return core.Do[*catalogue.Model](ctx, s.Core, w.Header(command.KindCreateModel), c)
+	return core.Do[*catalogue.Model](ctx, s.Core, configuring(&w, command.KindCreateModel, f.Config), c)
+}
+
+// configuring returns the header of a command that brings a model's config. An older build
+// ignores the keys that it does not know, so they need their level.
+func configuring(w *core.Write, kind command.Kind, config json.RawMessage) *command.Header {
+	h := w.Header(kind)
+	var keys map[string]json.RawMessage
+	_ = json.Unmarshal(config, &keys) // what is no object has none
+	if keys["smoothing"] != nil || keys["biasLearningRate"] != nil {
+		h.Level = command.LevelRareValues
+	}
+	return h
 }
 
 // UpdateModel changes the given fields of a model.
@@ -127,7 +139,7 @@ func (s *Registry) UpdateModel(ctx context.Context, w core.Write, id string, f c
 		return nil, core.Receipt{}, err
 	default: // the log refuses it, and remembers
 	}
-	return core.Do[*catalogue.Model](ctx, s.Core, w.Header(command.KindUpdateModel), command.UpdateModel{
+	return core.Do[*catalogue.Model](ctx, s.Core, configuring(&w, command.KindUpdateModel, f.Config), command.UpdateModel{
 		ID: id, Fields: f, By: w.Principal.Actor(), Demote: w.Principal.Role < decision.RoleAdmin,
 	})
 }

@@ -21,6 +21,11 @@
 // seen: the Laplace mass says "as many successes as failures", and where successes
 // are rare it would put every new offer first.
 //
+// Smoothing. With config.smoothing "prior" each class has an α of its own, in the ratio
+// of the classes, the smaller one config.laplaceSmoothingAlpha: an m-estimate (Cestnik,
+// Estimating probabilities, ECAI 1990). A rare value then starts at the mean rate and not
+// at 50 %, and any value never seen is missing.
+//
 // Bounds. At most 1000 fields, config.maxCategories categories (or members) per
 // field, 131 072 cells in all, 256 bytes for a name or category: what goes beyond
 // is not learned, and is missing while learning and unseen while scoring.
@@ -98,11 +103,11 @@ func (l *Learner) Observe(ex *learn.Example) { l.model.observe(ex) }
 
 // Publish returns a view of everything observed so far. Counts that the view
 // knows are brought up to date in place, each atomically; only a new field or
-// category makes a new view.
+// category, or new pseudocounts, make a new view.
 func (l *Learner) Publish() learn.View {
 	m := l.model
 	switch {
-	case l.view == nil || m.refresh():
+	case l.view == nil || m.refresh() || l.view.start != m.pseudocounts():
 		l.view = newView(m)
 	case m.changed:
 		l.view.update(m)

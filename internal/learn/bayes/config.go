@@ -29,6 +29,7 @@ const (
 // config is the configuration of a bayesian model.
 type config struct {
 	alpha         float64              // laplaceSmoothingAlpha
+	byPrior       bool                 // smoothing "prior"
 	calibrate     bool                 // whether training fits a calibration
 	maxCategories int                  // per field
 	edges         map[string][]float64 // binEdges made by hand; training keeps them
@@ -39,6 +40,7 @@ func readConfig(raw json.RawMessage, problems *decision.Problems) *config {
 	return &config{
 		// The lower bound keeps every logarithm far from that of 0.
 		alpha:         o.Float("laplaceSmoothingAlpha", defaultAlpha, 1e-9, 1e6),
+		byPrior:       o.Choice("smoothing", "laplace", "laplace", "prior") == "prior",
 		calibrate:     o.Bool("calibrate", true),
 		maxCategories: int(o.Int("maxCategories", defaultMaxCategories, 1, 10_000)),
 		edges:         readEdges(o.Object("binEdges"), problems),

@@ -1,6 +1,7 @@
 package bayes
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -195,6 +196,24 @@ func (m *model) likelihood(f *field, k, class int) float64 {
 	if m.given {
 		return f.cells[k].of[class]
 	}
-	alpha := m.cfg.alpha
+	alpha := m.pseudocounts()[class]
 	return (f.cells[k].of[class] + alpha) / (f.present[class] + alpha*f.values())
+}
+
+// pseudocounts returns the outcomes that every value starts with: α of each class, or with
+// smoothing "prior" α of the rarer class and of the other as many as the prior odds say.
+func (m *model) pseudocounts() perClass {
+	alpha := m.cfg.alpha
+	if !m.cfg.byPrior {
+		return perClass{alpha, alpha}
+	}
+	n, p := coarse(m.weight[negative]+alpha), coarse(m.weight[positive]+alpha)
+	return perClass{negative: alpha * max(n/p, 1), positive: alpha * max(p/n, 1)}
+}
+
+// coarse rounds down by less than 1/32. New pseudocounts change every published cell, and so they
+// come only 32 times while the weight of a class doubles.
+func coarse(weight float64) float64 {
+	const dropped = 52 - 5 // bits of the mantissa
+	return math.Float64frombits(math.Float64bits(weight) >> dropped << dropped)
 }

@@ -22,20 +22,23 @@ type view struct {
 	prior       number // ln P(+)/P(−)
 	confidence  number
 	calibration calibration
+	start       perClass // the pseudocounts of the tables
 }
 
 // table is the published part of a field: a value contributes its cell's number
 // and the base, which is the part of ln P(v|+)/P(v|−) that the denominators make
 // and all values of the field share.
 type table struct {
-	bins   bool
-	set    bool
-	offer  bool // the field is one of learn.OfferFields
-	edges  []float64
-	index  map[string]int32
-	base   number
-	unseen float64 // of a value without a cell, besides the base; 0 with counts
-	cells  []number
+	bins    bool
+	set     bool
+	offer   bool     // the field is one of learn.OfferFields
+	byPrior bool     // a value without a cell adds nothing
+	start   perClass // the pseudocounts of the cells
+	edges   []float64
+	index   map[string]int32
+	base    number
+	unseen  float64 // of a value without a cell, besides the base; 0 with counts
+	cells   []number
 	// average is what the field adds to the log-odds of the average row: explanations
 	// start there. It is of the outcomes at the last time that it was worth a look.
 	average  number
@@ -68,12 +71,12 @@ func (n *number) load() float64   { return math.Float64frombits(n.bits.Load()) }
 func (n *number) store(v float64) { n.bits.Store(math.Float64bits(v)) }
 
 func newView(m *model) *view {
-	v := &view{calibration: m.calibration}
+	v := &view{calibration: m.calibration, start: m.pseudocounts()}
 	for _, f := range m.fields {
 		if !f.used {
 			continue
 		}
-		if f.table == nil {
+		if f.table == nil || f.table.start != v.start {
 			f.publish(m)
 		}
 		v.names, v.tables = append(v.names, f.name), append(v.tables, f.table)
@@ -116,7 +119,7 @@ func (m *model) refresh() bool {
 func (f *field) publish(m *model) {
 	t := &table{
 		bins: f.kind == kindBins, set: f.kind == kindSet, edges: f.edges,
-		offer: slices.Contains(learn.OfferFields, f.name),
+		offer: slices.Contains(learn.OfferFields, f.name), byPrior: m.cfg.byPrior, start: m.pseudocounts(),
 		index: maps.Clone(f.index), cells: make([]number, len(f.cells)),
 	}
 	if m.given {
@@ -160,7 +163,8 @@ func (f *field) evidence(m *model, k int) float64 {
 		}
 		return math.Log(of[positive]) - math.Log(of[negative])
 	}
-	return math.Log(of[positive]+m.cfg.alpha) - math.Log(of[negative]+m.cfg.alpha)
+	start := m.pseudocounts()
+	return math.Log(of[positive]+start[positive]) - math.Log(of[negative]+start[negative])
 }
 
 // base is the part that the denominators make.
@@ -168,14 +172,18 @@ func (f *field) base(m *model) float64 {
 	if m.given {
 		return 0
 	}
-	mass := m.cfg.alpha * f.values()
-	return math.Log(f.present[negative]+mass) - math.Log(f.present[positive]+mass)
+	start := m.pseudocounts()
+	massNegative, massPositive := start[negative]*f.values(), start[positive]*f.values()
+	return math.Log(f.present[negative]+massNegative) - math.Log(f.present[positive]+massPositive)
 }
 
 // unseen is what a value contributes that a hand-made state does not list: the
 // Laplace mass under the weights of the classes in its counts, which without such
 // weights is the same in both classes.
 func (f *field) unseen(m *model) float64 {
+	if m.cfg.byPrior {
+		return 0
+	}
 	mass := m.cfg.alpha * float64(max(len(f.cells), 1))
 	return math.Log(m.weight[negative]+mass) - math.Log(m.weight[positive]+mass)
 }
@@ -200,7 +208,7 @@ func (t *table) contribution(values []decision.Field, laplace bool) (sum float64
 	for i := range values {
 		if k := lookup(t.index, &values[i]); k >= 0 {
 			sum += t.cells[k].load() + base
-		} else if laplace || !t.offer {
+		} else if !t.byPrior && (laplace || !t.offer) {
 			sum += t.unseen + base
 		}
 	}

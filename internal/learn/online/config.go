@@ -34,6 +34,7 @@ type config struct {
 	normalizeSet bool // configured, not by default
 	optimizer    optimizer
 	rate         float64
+	biasRate     float64 // 0: the bias learns as the weights do
 	l1, l2       float64 // ftrl's
 	crosses      encode.Crosses
 }
@@ -59,6 +60,9 @@ func readConfig(raw json.RawMessage, imported bool, p *decision.Problems) config
 	c.optimizer = parseOptimizer(o.Choice("optimizer", optimizerNames[def], optimizerNames[:]...))
 	rate := [...]float64{sgd: sgdRate, adagrad: adagradRate, ftrl: ftrlRate}[c.optimizer]
 	c.rate = o.Float("learningRate", rate, 1e-9, 10)
+	if o.Has("biasLearningRate") {
+		c.biasRate = o.Float("biasLearningRate", rate, 1e-9, 10)
+	}
 	c.l1 = o.Float("l1", 0, 0, 1e6)
 	c.l2 = o.Float("l2", 0, 0, 1e6)
 	c.crosses = o.ReadCrosses()

@@ -32,6 +32,8 @@
 // 2011), whose rate falls per feature as its squared gradients add up; ftrl
 // (FTRL-Proximal: McMahan et al., Ad click prediction: a view from the trenches,
 // 2013, algorithm 1, with β = 1), which adds the penalties config.l1 and config.l2.
+// The bias may have a rate of its own, config.biasLearningRate. A fast bias takes up a low
+// mean rate. Otherwise all weights share that, and a value without a weight lacks its part.
 //
 // Units: weights are log-odds per unit of x. Cost: an outcome costs O(its fields)
 // and, after its features are known, does not allocate; a score is one pass over

@@ -81,6 +81,19 @@ func (f *sums) step(c *config, g float64) {
 	}
 }
 
+// stepBias is step for the bias. At a rate of its own it has no penalties. Its sums still fit
+// the common rate, so that the bias does not jump when its own rate is set or removed.
+func (f *sums) stepBias(c *config, g float64) {
+	if c.biasRate == 0 {
+		f.step(c, g)
+		return
+	}
+	own := config{optimizer: c.optimizer, rate: c.biasRate}
+	f.adopt(&own)
+	f.step(&own, g)
+	f.adopt(c)
+}
+
 // proximal returns ftrl's weight: the minimum of z·w + l1·|w| +
 // ((β + √n)/rate + l2)·w²/2.
 func (f *sums) proximal(c *config) float64 {

@@ -181,7 +181,7 @@ func (l *learner) Observe(ex *learn.Example) {
 		l.crosses.learned[b].step(&l.cfg, encode.Finite(float64(gradient*encode.CrossScale)))
 		l.crosses.touch(b)
 	}
-	l.bias.step(&l.cfg, gradient)
+	l.bias.stepBias(&l.cfg, gradient)
 	l.touch(l.bias)
 }
 

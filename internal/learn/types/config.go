@@ -37,7 +37,8 @@ var keys = map[decision.ModelType][]Key{
 		{"bins", "[]", "up to 1000 with the rules", "`{field, bins: [{min?, max?, value?, points}]}`: points of the bin a value falls into"},
 	},
 	decision.Bayesian: {
-		{"laplaceSmoothingAlpha", "1", "1e-09 to 1e+06", "outcomes of each class that every value starts with; where successes are rare, new and rare values score too high"},
+		{"laplaceSmoothingAlpha", "1", "1e-09 to 1e+06", "outcomes of each class that every value starts with; with `smoothing: prior`, of the rarer class"},
+		{"smoothing", `"laplace"`, `"laplace" or "prior"`, "where a new or rare value starts: at 50 %, or at the mean rate. Use `prior` where successes are rare: `laplace` scores such values far too high"},
 		{"calibrate", "true", "true or false", "whether a training corrects scores that are too sure of themselves"},
 		{"maxCategories", "1000", "1 to 10000", "categories of a field that count; later ones do not"},
 		{"binEdges", "{}", "up to 1000 ascending numbers for each field", "inner edges of the bins of numeric fields; the others get quantiles"},
@@ -88,6 +89,7 @@ var keys = map[decision.ModelType][]Key{
 		{"normalize", "true", "true or false", "whether numbers are standardised and categories learned; false by default for a state of given weights"},
 		{"optimizer", `"ftrl"`, `"sgd", "adagrad" or "ftrl"`, `how weights move; "sgd" by default without normalize`},
 		{"learningRate", "0.05", "1e-09 to 10", "step of an outcome; 0.01 for sgd, 0.02 for adagrad"},
+		{"biasLearningRate", "", "1e-09 to 10", "step of the bias; without it that of the weights. Use 0.5 with ftrl where successes are rare: otherwise new offers, and new or missing categories, score too high"},
 		{"l1", "0", "0 to 1e+06", "ftrl's penalty on the magnitude of weights"},
 		{"l2", "0", "0 to 1e+06", "ftrl's penalty on the square of weights"},
 		crosses,

@@ -35,7 +35,7 @@ func rareRow(rng *rand.Rand, field, value string) (row decision.Row) {
 // A model names each new value as unknown, and the ways around a wrong score give the truth.
 func TestNewValuesWhereSuccessesAreRare(t *testing.T) {
 	const truth, runs, outcomes, scores = 0.02, 3, 20_000, 200
-	cases := []struct{ field, value string }{{}, {"region", "new"}, {"region", ""}, {learn.FieldOfferID, "new"}}
+	cases := []struct{ field, value string }{{}, {"region", "new"}, {"region", ""}, {learn.FieldOfferID, "new"}, {"region", "rare"}}
 	for _, m := range []struct {
 		kind   decision.ModelType
 		config string
@@ -43,8 +43,10 @@ func TestNewValuesWhereSuccessesAreRare(t *testing.T) {
 		right  []int // of the cases
 	}{
 		{decision.Bayesian, `{}`, bayes.New, []int{0, 2, 3}},
+		{decision.Bayesian, `{"smoothing":"prior"}`, bayes.New, []int{0, 1, 2, 3, 4}},
 		{decision.OnlineLearner, `{}`, online.New, []int{0}},
 		{decision.OnlineLearner, `{"crosses":[]}`, online.New, []int{0, 3}},
+		{decision.OnlineLearner, `{"biasLearningRate":0.5}`, online.New, []int{0, 1, 2, 3, 4}},
 	} {
 		means := make([]float64, len(cases))
 		for seed := range uint64(runs) {
@@ -56,6 +58,9 @@ func TestNewValuesWhereSuccessesAreRare(t *testing.T) {
 			for range outcomes {
 				l.Observe(&learn.Example{Row: rareRow(rng, "", ""), Positive: rng.Float64() < truth, Weight: 1})
 			}
+			for range 5 {
+				l.Observe(&learn.Example{Row: rareRow(rng, "region", "rare"), Weight: 1})
+			}
 			view := l.Publish()
 			for i, c := range cases {
 				var res learn.Result
@@ -64,7 +69,7 @@ func TestNewValuesWhereSuccessesAreRare(t *testing.T) {
 					means[i] += res.Score / (scores * runs)
 				}
 				var want []string
-				if c.value != "" {
+				if c.value == "new" {
 					want = []string{c.field}
 				}
 				if got := view.(learn.InputView).AppendUnknown(nil, rareRow(rng, c.field, c.value)); !slices.Equal(got, want) {
@@ -72,7 +77,7 @@ func TestNewValuesWhereSuccessesAreRare(t *testing.T) {
 				}
 			}
 		}
-		t.Logf("%s %s: known values, a new region, no region, a new offer: %.3f", m.kind, m.config, means)
+		t.Logf("%s %s: known values, a new region, no region, a new offer, a region with 5 failures: %.3f", m.kind, m.config, means)
 		for _, i := range m.right {
 			if math.Abs(means[i]-truth) > 0.003 {
 				t.Errorf("%s %s, %v: mean score %.4f, want %g ± 0.003", m.kind, m.config, cases[i], means[i], truth)

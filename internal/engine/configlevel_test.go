@@ -1,0 +1,53 @@
+package engine
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/praetor-engine/praetor/cluster"
+	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/registry"
+)
+
+// An older build would ignore a new key, and score otherwise than its peers.
+func TestANewKeyOfAConfigNeedsItsLevel(t *testing.T) {
+	backup, err := os.ReadFile(filepath.Join("testdata", "backup-1.praetor"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const prior = `{"smoothing":"prior"}`
+	for name, write := range map[string]func(n *node, id string) error{
+		"create": func(n *node, _ string) error {
+			_, _, err := n.Registry.CreateModel(n.ctx, n.w(), fields(t, "new", decision.OnlineLearner, "config", `{"biasLearningRate":0.5}`))
+			return err
+		},
+		"update": func(n *node, id string) error {
+			_, _, err := n.Registry.UpdateModel(n.ctx, n.w(), id, catalogue.ModelFields{Config: json.RawMessage(prior)})
+			return err
+		},
+		"import": func(n *node, _ string) error {
+			export := `{"format":"` + string(registry.FormatPraetor) + `","formatVersion":1,"model":{"key":"new","name":"new","modelType":"bayesian","status":"draft","version":1,"config":` + prior + `}}`
+			_, _, err := n.Registry.ImportModel(n.ctx, n.w(), registry.Import{Format: registry.FormatPraetor, Model: json.RawMessage(export)})
+			return err
+		},
+	} {
+		dir := filepath.Join(t.TempDir(), "data")
+		if _, err := cluster.RestoreBackup(cluster.Founders{DataDir: dir, NodeID: "n1"}, bytes.NewReader(backup)); err != nil {
+			t.Fatal(err)
+		}
+		n := start(t, dir)
+		old := n.model("with-old-keys", decision.Bayesian, "config", `{"calibrate":false}`)
+		if got := n.Node.Level(); got >= command.LevelRareValues {
+			t.Errorf("%s: old keys raised the log to level %d", name, got)
+		}
+		if err := write(n, old.ID); err != nil || n.Node.Level() != command.LevelRareValues {
+			t.Errorf("%s: got %v and level %d, want level %d", name, err, n.Node.Level(), command.LevelRareValues)
+		}
+		n.stop()
+	}
+}

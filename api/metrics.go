@@ -21,6 +21,8 @@ type TrainingMetrics struct {
 	Evaluation     string `json:"evaluation"` // "holdout" or "in_sample"
 	// HeldOutBy says how a holdout was chosen: by "customer" or by "row".
 	HeldOutBy string `json:"heldOutBy,omitempty"`
+	// Warnings say why scores may be wrong although the metrics look good, and what to change.
+	Warnings []string `json:"warnings,omitempty"`
 	// Offers are the observed rates of a bandit's offers, those with the most
 	// samples, by ascending id.
 	Offers []OfferRate `json:"offers,omitempty"`

@@ -153,6 +153,10 @@ func printMetrics(w io.Writer, m api.Metrics) {
 	if n, _ := m.Number("ignoredSilence"); n > 0 {
 		fmt.Fprintf(w, "%-12s it did not learn %.0f silent decisions and expects too much; set learningConfig.reward.silence to negative\n", "warning", n)
 	}
+	warnings, _ := m["warnings"].([]any)
+	for _, text := range warnings {
+		fmt.Fprintf(w, "%-12s %v\n", "warning", text)
+	}
 }
 
 // compact returns JSON in one line, nothing for null and for what is empty.
@@ -210,11 +214,7 @@ func (c *modelsTrain) printJob(env *environment, job *api.Job) error {
 	if job.Version > 0 {
 		fmt.Fprintf(env.out, "%-12s %d\n", "version", job.Version)
 	}
-	if m := job.Metrics; m != nil {
-		printMetrics(env.out, api.Metrics{
-			"auc": m.AUC, "logLoss": m.LogLoss, "brier": m.Brier, "accuracy": m.Accuracy, "precision": m.Precision, "recall": m.Recall, "f1": m.F1,
-			"evaluation": m.Evaluation, "ignoredSilence": float64(m.IgnoredSilence),
-		})
-	}
-	return nil
+	metrics, err := json.Marshal(job.Metrics)
+	printMetrics(env.out, api.MetricsOf(metrics))
+	return err
 }

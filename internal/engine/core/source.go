@@ -2,6 +2,7 @@ package core
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync/atomic"
 
@@ -31,11 +32,16 @@ type Source struct {
 	ByCustomer bool
 
 	unjoined, ignoredSilence atomic.Int64
+	answers                  atomic.Int64 // labels of remembered decisions
 }
 
 // Describe adds to a training's metrics how its rows were held out, and what the last scan left out.
 func (s *Source) Describe(m *learn.Metrics) {
 	m.Unjoined, m.IgnoredSilence = int(s.unjoined.Load()), int(s.ignoredSilence.Load())
+	if n := s.answers.Load(); n > 0 && !s.Spec.Reward.Silence && m.IgnoredSilence == 0 {
+		m.Warnings = append(m.Warnings, fmt.Sprintf("the training has %d reported answers to decisions, and no decisions without an answer: "+
+			`unless you report every refusal, its rates are too high; set learningConfig.reward.silence to "negative" and train on decisions from then on`, n))
+	}
 	if m.Evaluation == learn.EvaluationHoldout {
 		if m.HeldOutBy = learn.ByRow; s.ByCustomer {
 			m.HeldOutBy = learn.ByCustomer
@@ -50,10 +56,11 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	window := s.windows()
 	incomplete := s.incomplete(window)
 	scan := func(f func(*decision.Outcome) error) error {
-		var unjoined, ignoredSilence int64
+		var unjoined, ignoredSilence, answers int64
 		defer func() {
 			s.unjoined.Store(unjoined)
 			s.ignoredSilence.Store(ignoredSilence)
+			s.answers.Store(answers)
 		}()
 		admitted := func(o *decision.Outcome) error {
 			if s.Spec.Misses(s.ModelID, o) {
@@ -64,6 +71,11 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 			}
 			if o.Type == decision.NoResponse && !s.Spec.Labelled(o) {
 				ignoredSilence++
+			}
+			if o.Joined && o.Type != decision.NoResponse {
+				if _, _, labels := s.Spec.Label(o); labels {
+					answers++
+				}
 			}
 			return f(o)
 		}

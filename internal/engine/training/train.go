@@ -123,6 +123,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if err != nil {
 		return err
 	}
+	trained.Metrics.Warnings = warnings(&spec, &trained.Metrics)
 	src.Describe(&trained.Metrics)
 	metrics, err := json.Marshal(trained.Metrics)
 	if err != nil {

@@ -44,6 +44,8 @@ type Recorded struct {
 	Status         string `json:"status"`
 	Timestamp      Time   `json:"timestamp"`
 	Duplicate      bool   `json:"duplicate"` // its idempotency key was used before
+	// NumbersAsText are the attributes that came as text, and that the outcome's model knows only as numbers.
+	NumbersAsText []string `json:"numbersAsText,omitempty"`
 }
 
 // BulkRecorded is the answer to many outcomes.

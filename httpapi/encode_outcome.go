@@ -11,7 +11,7 @@ import (
 )
 
 // appendRecorded appends the answer of respond.
-func appendRecorded(dst []byte, in *outcomes.Input, r *outcomes.Result) []byte {
+func appendRecorded(dst []byte, in *outcomes.Input, r *outcomes.Result, numbersAsText []string) []byte {
 	dst = r.ID.Append(append(dst, `{"interactionId":"`...))
 	dst = jsontext.AppendNullable(append(dst, '"'), "customerId", in.CustomerID)
 	dst = jsontext.AppendNullable(dst, "offerId", in.OfferID)
@@ -28,6 +28,7 @@ func appendRecorded(dst []byte, in *outcomes.Input, r *outcomes.Result) []byte {
 	if r.Duplicate {
 		dst = append(dst, `,"duplicate":true`...)
 	}
+	dst = appendNames(dst, `,"numbersAsText":[`, numbersAsText)
 	return append(dst, '}', '\n')
 }
 

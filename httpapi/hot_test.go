@@ -136,7 +136,7 @@ func TestRespondAllocs(t *testing.T) {
 			t.Fatal(err)
 		}
 		rq.outcome(&in)
-		rq.out = appendRecorded(rq.out[:0], &in, &res)
+		rq.out = appendRecorded(rq.out[:0], &in, &res, nil)
 	}
 	run()
 	if n := testenv.Allocs(200, run); n != 0 {

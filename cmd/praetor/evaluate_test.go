@@ -118,7 +118,46 @@ func TestEvaluateWarnsOfTheModel(t *testing.T) {
 	f("inputs that the log lacks", "", "no decision of the log has these inputs of challenger: income, product.",
 		`"fit=a/gold":1`, `"product=a":1,"income":1,"segment=gold":1`)
 	f("an older version from later", "--export-version 2", "version 2 of challenger was made at 2026-04-01", "2026-02-01", "2026-04-01")
+	f("a state that may be replaced", "", "challenger was changed at 2026-04-01", `"updatedAt":"2026-03-01`, `"updatedAt":"2026-04-01`)
+	f("a stored version is not replaced", "--export-version 2", "", `"updatedAt":"2026-03-01`, `"updatedAt":"2026-04-01`)
 	imported := []string{`"version":3`, `"version":1`, `"2026-03-01T00:00:00.000Z","createdAt"`, `null,"createdAt"`}
 	f("imported before", "", "", imported...)
 	f("imported later", "", "version 1 of challenger was made at 2026-04-01", append(imported, "2026-01-01", "2026-04-01")...)
+}
+
+func TestEvaluateWarnsOfAMistypedReward(t *testing.T) {
+	clearEnvironment(t)
+	for _, flags := range []string{" --reward acept=1", " --reward accept=1 --reward acept=2"} {
+		_, out, _ := command(t, evaluateLog+" --estimator snips"+flags)
+		if !strings.Contains(out, "--reward names acept, but the outcomes of these decisions are: accept") || strings.Contains(out, "decisionId") {
+			t.Errorf("%s: got\n%s\nwant a warning of acept, and none of the decisionId", flags, out)
+		}
+	}
+}
+
+func TestEvaluateWarnsOfAnInputThatSomeDecisionsLack(t *testing.T) {
+	clearEnvironment(t)
+	log, err := os.ReadFile("testdata/decisions.ndjson")
+	if err != nil {
+		t.Fatal(err)
+	}
+	export, err := os.ReadFile("testdata/challenger.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	for lacking, want := range map[int]bool{0: false, 3: false, 10: true} {
+		for name, data := range map[string][]byte{
+			"log.ndjson": bytes.Replace(log, []byte(`"segment"`), []byte(`"other"`), lacking),
+			"model.json": bytes.ReplaceAll(export, []byte("fit=a/gold"), []byte("segment=gold")),
+		} {
+			if err := os.WriteFile(filepath.Join(dir, name), data, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		_, out, errs := command(t, "evaluate --estimator snips --log "+dir+"/log.ndjson --export "+dir+"/model.json")
+		if strings.Contains(out, "some decisions lack") != want || want && !strings.Contains(out, "segment (25 %)") {
+			t.Errorf("%d of 40 without the input: got\n%s%s\nwant a warning: %t", lacking, out, errs, want)
+		}
+	}
 }

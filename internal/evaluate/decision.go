@@ -113,23 +113,28 @@ func (d *Decision) rowOf(c *Candidate, spec *learn.Spec, row decision.Row) decis
 	return spec.AppendOffer(row, c.OfferID, c.CategoryID, d.ChannelID)
 }
 
-// MissingInputs returns the sorted names of a model's inputs that none of the decisions has.
-func MissingInputs(decisions []Decision, view learn.View, spec *learn.Spec) []string {
+// MissingInputs counts, for each input of a model, the decisions in which no candidate has it.
+// Inputs that all decisions have are left out.
+func MissingInputs(decisions []Decision, view learn.View, spec *learn.Spec) map[string]int {
 	v, ok := view.(learn.InputView)
 	if !ok {
 		return nil
 	}
-	missing := v.AppendInputs(nil)
+	inputs, counts := slices.Compact(slices.Sorted(slices.Values(v.AppendInputs(nil)))), map[string]int{}
+	var missing []string
 	var row decision.Row
-	for i := 0; i < len(decisions) && len(missing) > 0; i++ {
+	for i := range decisions {
 		d := &decisions[i]
-		for c := range d.Candidates {
+		missing = append(missing[:0], inputs...)
+		for c := 0; c < len(d.Candidates) && len(missing) > 0; c++ {
 			row = d.rowOf(&d.Candidates[c], spec, row)
 			missing = slices.DeleteFunc(missing, func(name string) bool { return row.Get(name) != nil })
 		}
+		for _, name := range missing {
+			counts[name]++
+		}
 	}
-	slices.Sort(missing)
-	return missing
+	return counts
 }
 
 func hashOf(id string) uint64 { return hash.Murmur(hash.Of(id)) }

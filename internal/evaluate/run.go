@@ -170,7 +170,7 @@ func (r *Report) warn(samples []Sample) {
 		warn("%d decisions are few: the intervals are rough", r.Evaluated)
 	}
 	if !slices.ContainsFunc(samples, func(s Sample) bool { return s.Reward != 0 }) {
-		warn("no decision has a reward: were its outcomes sent with the decisionId?")
+		warn("no decision has a reward")
 	}
 	switch {
 	case r.LeastPropensity >= 1-never:

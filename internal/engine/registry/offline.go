@@ -25,6 +25,9 @@ type Offline struct {
 	Learns bool
 	// MadeAt is when the version was made, or the model imported; 0: not known.
 	MadeAt decision.Time
+	// ChangedAt is the model's last update, which may have replaced its modelState: that makes no
+	// version. 0 for the state of a version.
+	ChangedAt decision.Time
 }
 
 // ReadOffline reads an export in praetor's own format. version is one that the
@@ -65,6 +68,8 @@ func ReadOffline(export []byte, version uint64) (Offline, error) {
 	}
 	if version != 0 {
 		out.Version = version
+	} else if !t.Stateless {
+		out.ChangedAt = m.UpdatedAt
 	}
 	out.MadeAt = x.madeAt(out.Version)
 	return out, nil

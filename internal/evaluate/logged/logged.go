@@ -121,6 +121,8 @@ type Log struct {
 	Excess     int              `json:"excess"`     // left out: beyond the bound
 	Degraded   int              `json:"degraded"`   // decided without the model's endpoint
 	Bare       int              `json:"bare"`       // logged without features, of those evaluated on
+	// Types are the outcomes that counted, by their type.
+	Types map[string]int `json:"types,omitempty"`
 }
 
 // Model is a model that decided, in one version.
@@ -178,7 +180,7 @@ func Load(ctx context.Context, paths []string, o Options) ([]evaluate.Decision, 
 	o.Max = cmp.Or(o.Max, DefaultMax)
 	l := &loader{
 		options: o, seen: map[key]int{}, origins: map[string][]origin{}, families: map[string]string{},
-		outcomes: map[string][]outcome{},
+		outcomes: map[string][]outcome{}, log: Log{Types: map[string]int{}},
 	}
 	var err error
 	if l.log.Read, err = decisionlog.ReadAll(ctx, paths, l.add); err != nil {
@@ -353,6 +355,7 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 		switch {
 		case x.offer == chosen || x.offer == "":
 			counted++
+			l.log.Types[x.kind]++
 			best = max(best, o.Rewards.of(x))
 		case slices.ContainsFunc(d.Candidates, func(c evaluate.Candidate) bool { return c.OfferID == x.offer }):
 			other++

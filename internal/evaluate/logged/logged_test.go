@@ -92,7 +92,7 @@ func TestOutcomesAreJoined(t *testing.T) {
 	}
 	want := Log{
 		Read: log.Read, Decisions: 7, From: at + 60_000, To: at + 9*60_000, Models: log.Models,
-		Outcomes: 5, Unmatched: 1, Rewarded: 2, Unanswered: 3, NoChoice: 1, Overridden: 1, Repeated: 1,
+		Outcomes: 5, Unmatched: 1, Types: map[string]int{"click": 1, "convert": 1, "dismiss": 1, "impression": 2}, Rewarded: 2, Unanswered: 3, NoChoice: 1, Overridden: 1, Repeated: 1,
 	}
 	if fmt.Sprint(*log) != fmt.Sprint(want) {
 		t.Errorf("log %+v, want %+v", *log, want)

@@ -6,6 +6,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -44,9 +46,8 @@ func Evaluate(ctx context.Context, model *registry.Offline, files []string, opti
 		return nil, err
 	}
 	report.Warnings = append(report.Warnings, warnings(model, log)...)
-	if missing := evaluate.MissingInputs(decisions, model.View, &model.Spec); len(missing) > 0 && log.Bare < log.Decisions {
-		report.Warnings = append(report.Warnings, lacking(model.Model.Key, missing))
-	}
+	report.Warnings = append(report.Warnings, unusedRewards(options.Rewards, log)...)
+	report.Warnings = append(report.Warnings, lacking(model.Model.Key, evaluate.MissingInputs(decisions, model.View, &model.Spec), log)...)
 	return &Evaluation{Policy: Model{model.Model.ID, model.Model.Key, model.Model.ModelType, model.Version}, Log: log, Report: report}, nil
 }
 
@@ -80,6 +81,11 @@ func warnings(m *registry.Offline, l *logged.Log) (all []string) {
 		warn("%s was trained at %s, after decisions of this log, whose outcomes it may know: its estimate is then too good; --since leaves them out", m.Model.Key, m.Model.LastTrainedAt)
 	case m.MadeAt > l.From:
 		warn("version %d of %s was made at %s, after decisions of this log. If it was trained on their outcomes, here or elsewhere, its estimate is too good; --since leaves them out", m.Version, m.Model.Key, m.MadeAt)
+	case m.ChangedAt > l.From:
+		warn("%s was changed at %s, after decisions of this log. If that replaced its modelState with one that was trained on their outcomes, its estimate is too good; --since leaves them out", m.Model.Key, m.ChangedAt)
+	}
+	if l.Outcomes == l.Types[decision.NoResponse] && l.OtherOffer == 0 {
+		warn("no decision has an outcome: were the outcomes sent with the decisionId?")
 	}
 	if m.Adapts {
 		warn("an engine corrects the scores of %s by evidence; this evaluates its own scores", m.Model.Key)
@@ -96,16 +102,51 @@ func warnings(m *registry.Offline, l *logged.Log) (all []string) {
 	return all
 }
 
-// maxMissing is how many missing inputs are named.
-const maxMissing = 10
-
-// lacking is the warning of a model's inputs that the log does not have.
-func lacking(key string, inputs []string) string {
-	names := strings.Join(inputs[:min(len(inputs), maxMissing)], ", ")
-	if more := len(inputs) - maxMissing; more > 0 {
-		names += fmt.Sprintf(" and %d more", more)
+// unusedRewards warns of rewards for outcomes that the decisions do not have: a name may be mistyped.
+func unusedRewards(rewards logged.Rewards, l *logged.Log) []string {
+	unused := slices.DeleteFunc(slices.Sorted(maps.Keys(rewards)), func(name string) bool { return l.Types[name] > 0 })
+	if len(unused) == 0 || len(l.Types) == 0 {
+		return nil
 	}
-	return fmt.Sprintf("no decision of the log has these inputs of %s: %s. The estimate is that of the model without them; send them with the rankings that are logged", key, names)
+	return []string{fmt.Sprintf("--reward names %s, but the outcomes of these decisions are: %s", listed(unused), listed(slices.Sorted(maps.Keys(l.Types))))}
+}
+
+// manyLack is the share of the decisions that must lack an input for a warning: most data has some gaps.
+const manyLack = 0.1
+
+// lacking warns of a model's inputs that all or many decisions do not have; missing counts those.
+func lacking(key string, missing map[string]int, l *logged.Log) (all []string) {
+	if l.Bare >= l.Decisions {
+		return nil
+	}
+	var never, partly []string
+	for _, name := range slices.Sorted(maps.Keys(missing)) {
+		switch n := missing[name]; {
+		case n == l.Decisions:
+			never = append(never, name)
+		case slices.Contains(decision.InteractionFeatures, name): // new customers have no history
+		case float64(n-l.Bare) >= manyLack*float64(l.Decisions): // bare decisions have their own warning
+			partly = append(partly, fmt.Sprintf("%s (%.0f %%)", name, 100*float64(n)/float64(l.Decisions)))
+		}
+	}
+	if len(never) > 0 {
+		all = append(all, fmt.Sprintf("no decision of the log has these inputs of %s: %s. The estimate is that of the model without them; send them with the rankings that are logged", key, listed(never)))
+	}
+	if len(partly) > 0 {
+		all = append(all, fmt.Sprintf("some decisions lack these inputs of %s: %s. The estimate holds only if it will lack them as often; if you began to send them later, use --since", key, listed(partly)))
+	}
+	return all
+}
+
+// maxListed is how many names a warning lists.
+const maxListed = 10
+
+func listed(names []string) string {
+	text := strings.Join(names[:min(len(names), maxListed)], ", ")
+	if more := len(names) - maxListed; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
 }
 
 // Print writes an evaluation for people; table writes aligned columns under their titles.

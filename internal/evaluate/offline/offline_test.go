@@ -27,3 +27,12 @@ func TestWarningOfALogWithoutFeatures(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningOfALogWithoutOutcomes(t *testing.T) {
+	for outcomes, want := range map[int]bool{0: true, 5: false} {
+		all := strings.Join(warnings(&registry.Offline{}, &logged.Log{Decisions: 10, Outcomes: outcomes}), "\n")
+		if got := strings.Contains(all, "decisionId"); got != want {
+			t.Errorf("%d outcomes: asked for the decisionId: %t, want %t", outcomes, got, want)
+		}
+	}
+}

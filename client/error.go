@@ -44,7 +44,9 @@ func (e *Error) Error() string {
 	// One fault is in the message already.
 	if len(e.Details) > 1 {
 		for _, d := range e.Details {
-			fmt.Fprintf(&b, "; %s: %s", d.Path, d.Message)
+			if fault := d.Path + ": " + d.Message; !strings.HasSuffix(e.Message, ": "+fault) {
+				b.WriteString("; " + fault)
+			}
 		}
 	}
 	if e.RequestID != "" {

@@ -41,7 +41,8 @@ class ApiError(PraetorError):
         self.retry_after = retry_after
         text = f"{status} {code}: {message}" if code else f"{status}: {message}"
         if len(self.details) > 1:  # one fault is in the message already
-            text += "".join(f"; {d.get('path')}: {d.get('message')}" for d in self.details)
+            faults = [f"{d.get('path')}: {d.get('message')}" for d in self.details]
+            text += "".join(f"; {fault}" for fault in faults if not message.endswith(f": {fault}"))
         if request_id:
             text += f" (request {request_id})"
         super().__init__(text)

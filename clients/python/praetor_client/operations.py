@@ -189,6 +189,8 @@ def train(session: Session, /, model: str) -> Steps[JSON]:
     if job["status"] != "succeeded":
         error = job.get("error") or {}
         raise PraetorError(f"the training of {model} {job['status']}: {error.get('message', 'no reason was given')}")
+    for text in (job.get("metrics") or {}).get("warnings", ()):
+        warnings.warn(f"{model}: {text}", stacklevel=2)
     return (yield from session.call("GET", _model(model)))
 
 
@@ -412,16 +414,21 @@ def compare(
     for name in models:
         scores = yield from score_frame(session, name, inputs, customer=customer, offer=offer)
         rates = scores["expected"].fillna(scores["score"]) if "expected" in scores else scores["score"]
+        optimistic = False
         if "expected" not in scores and any(offers):
             kind = (yield from session.call("GET", _model(name)))["modelType"]
             if kind in ("thompson_bandit", "epsilon_greedy"):
                 arms = yield from _rates_of_arms(session, name, {o for o in offers if o})
                 rates = pd.Series([arms.get(o or "", score) for o, score in zip(offers, rates)], index=rates.index)
+                optimistic = kind == "epsilon_greedy" and bool(((rates.to_numpy() >= 1) & ~success.to_numpy()).any())
             elif kind == "neural_cf" and not customer:
                 warnings.warn(f"{name} knows customers only by their ids, and is judged without them; name their column with customer=", stacklevel=2)
         for problem in (yield from _unusable_inputs(session, name, inputs, customer, offer)):
             warnings.warn(f"{name} {problem}", stacklevel=2)
         table[name] = evaluate(success, rates)
+        if optimistic:
+            warnings.warn(f"{name} scores 1 for offers with no failure yet, so that they are tried; that is no rate, and it gets no log-loss or Brier score", stacklevel=2)
+            table[name].update(log_loss=float("nan"), brier=float("nan"))
     return pd.DataFrame.from_dict(table, orient="index")
 
 

@@ -115,3 +115,35 @@ def test_compare_takes_no_draws(client: Client, kind: str) -> None:
     frame = pd.DataFrame({"offerId": [key + "a", key + "b"], "y": [True, False]})
     client.record(frame, "y", model=key)
     assert client.compare([key], pd.concat([frame] * 200), "y").auc[key] == 1
+
+
+def test_compare_gives_no_loss_to_an_offer_without_outcomes(client: Client) -> None:
+    key = "m" + uuid4().hex
+    client.create_model(key, "epsilon_greedy")
+    frame = pd.DataFrame({"offerId": [key] * 4, "y": [True, False, False, False]})
+    with pytest.warns(UserWarning, match="no failure yet"):
+        assert client.compare([key], frame, "y").loc[key, ["log_loss", "brier"]].isna().all()
+    client.record(frame, "y", model=key)
+    assert client.compare([key], frame, "y").log_loss[key] == pytest.approx(0.5623, abs=1e-4)
+
+
+def test_train_passes_on_the_warnings(client: Client) -> None:
+    key = "m" + uuid4().hex
+    client.create_model(key, "bayesian", learningConfig={"filter": {"modelIdOnly": True}})
+    client.record(pd.DataFrame({"age": range(100), "y": [n % 25 == 0 for n in range(100)]}), "y", model=key)
+    with pytest.warns(UserWarning, match="config.smoothing"):
+        client.train(key)
+
+
+def test_an_error_names_each_fault_once() -> None:
+    details = [{"path": "auc", "message": "is lower"}, {"path": "brier", "message": "is higher"}]
+    assert str(ApiError(409, "it is worse: auc: is lower", details=details)) == "409: it is worse: auc: is lower; brier: is higher"
+
+
+def test_an_outcome_names_numbers_that_came_as_text(client: Client, node: tuple[str, str]) -> None:
+    key = "m" + uuid4().hex
+    model = client.create_model(key, "online_learner")["id"]
+    for income, want in ((90000, None), ("95000", ["income"])):
+        body = {"customerId": key, "modelId": model, "outcome": "accept", "attributes": {"income": income}}
+        answer = httpx.post(f"{node[0]}/api/v1/respond", json=body, headers={"Authorization": f"Bearer {node[1]}"})
+        assert answer.raise_for_status().json().get("numbersAsText") == want

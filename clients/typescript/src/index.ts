@@ -41,7 +41,8 @@ export class ApiError extends Error {
   ) {
     let text = `${status}${code && " " + code}: ${message}`;
     // One fault is in the message already.
-    if (details.length > 1) text += details.map((d) => `; ${d.path}: ${d.message}`).join("");
+    const faults = details.map((d) => `${d.path}: ${d.message}`).filter((fault) => !message.endsWith(`: ${fault}`));
+    if (details.length > 1) text += faults.map((fault) => `; ${fault}`).join("");
     if (requestId) text += ` (request ${requestId})`;
     super(text);
   }

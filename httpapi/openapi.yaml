@@ -5679,8 +5679,9 @@ components:
         | --- | --- | --- | --- |
         | `binEdges` | `{}` | up to 1000 ascending numbers for each field | inner edges of the bins of numeric fields; the others get quantiles |
         | `calibrate` | `true` | true or false | whether a training corrects scores that are too sure of themselves |
-        | `laplaceSmoothingAlpha` | `1` | 1e-09 to 1e+06 | outcomes of each class that every value starts with; where successes are rare, new and rare values score too high |
+        | `laplaceSmoothingAlpha` | `1` | 1e-09 to 1e+06 | outcomes of each class that every value starts with; with `smoothing: prior`, of the rarer class |
         | `maxCategories` | `1000` | 1 to 10000 | categories of a field that count; later ones do not |
+        | `smoothing` | `"laplace"` | "laplace" or "prior" | where a new or rare value starts: at 50 %, or at the mean rate. Use `prior` where successes are rare: `laplace` scores such values far too high |
 
         **logistic_regression**
 
@@ -5740,6 +5741,7 @@ components:
 
         | key | default | range | meaning |
         | --- | --- | --- | --- |
+        | `biasLearningRate` |  | 1e-09 to 10 | step of the bias; without it that of the weights. Use 0.5 with ftrl where successes are rare: otherwise new offers, and new or missing categories, score too high |
         | `crosses` | `"offer"` | "offer" or up to 100 pairs of fields | pairs of inputs that have weights of their own, so that offers are ranked by customer: the offer with every other input once there are two offers, the pairs listed, or none: `[]` |
         | `l1` | `0` | 0 to 1e+06 | ftrl's penalty on the magnitude of weights |
         | `l2` | `0` | 0 to 1e+06 | ftrl's penalty on the square of weights |
@@ -6139,7 +6141,7 @@ components:
         expected: {type: number, format: double, minimum: 0, maximum: 1, description: "contextual_bandit: the expected success rate, of which the score is a draw"}
         decisionId: {type: string, description: "the request's; where decisions are logged and it has none, a new one for the outcomes to name"}
         missing: &missing {type: array, items: {type: string}, description: "the model's inputs that the request does not have"}
-        unknown: &unknown {type: array, items: {type: string}, description: "with explanations: the inputs with a value that the model does not know. A text where it reads numbers counts as missing. A category that it has not learned adds nothing, but `bayesian` gives it the Laplace mass: where successes are rare, that score is far too high"}
+        unknown: &unknown {type: array, items: {type: string}, description: "with explanations: the inputs with a value that the model does not know. A text where it reads numbers counts as missing. A category that it has not learned adds nothing, but `bayesian` gives it the Laplace mass: where successes are rare, that score is far too high, unless `config.smoothing` is `prior`"}
         explanations: &explanations
           type: array
           items:
@@ -6324,6 +6326,7 @@ components:
         calibration: {type: number, format: double, description: "mean score by positive rate: 1 for scores as high as the outcomes"}
         unjoined: {type: integer, format: int64, description: "answers that the training left out because their decisions were not remembered, mostly as they came after the reward window; absent for 0"}
         ignoredSilence: {type: integer, format: int64, description: "recorded silent decisions that the model did not learn, as it has `silence: ignore`; its scores and these metrics are then of reported answers alone; absent for 0"}
+        warnings: {type: array, items: {type: string}, description: "for people: why scores may be wrong although the metrics look good, and what to change; absent if there are none"}
         evaluation: {type: string, enum: [holdout, in_sample]}
         heldOutBy: {type: string, enum: [customer, row], description: "of a holdout. By row with fewer than 50 customers and for `neural_cf`: the figures then hold only for customers that the model has seen"}
         offers: {type: array, items: {$ref: "#/components/schemas/OfferRate"}, description: "of a bandit, those with the most samples"}
@@ -6402,6 +6405,7 @@ components:
         status: {type: string, enum: [recorded]}
         timestamp: {$ref: "#/components/schemas/Time"}
         duplicate: {type: boolean, description: true of a repetition of what was recorded before; else absent}
+        numbersAsText: {type: array, items: {type: string}, description: "of an outcome that names a decision or a model: the attributes that came as text, such as `\"95000\"`, and that this model knows only as numbers. It takes them for missing; send them as numbers. Absent if there are none"}
     BulkOutcomes:
       type: object
       required: [outcomes]

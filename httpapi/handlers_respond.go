@@ -47,7 +47,7 @@ func (s *Server) respond(rq *request) error {
 	if results[0].Duplicate {
 		rq.status = fasthttp.StatusOK
 	}
-	rq.out = appendRecorded(rq.out, in, &results[0], s.engine.Outcomes.NumbersAsText(rq.tenant(), &in.Outcome))
+	rq.out = appendRecorded(rq.out, in, &results[0], s.engine.Registry.NumbersAsText(rq.tenant(), &in.Outcome))
 	return nil
 }
 

@@ -32,7 +32,7 @@ func TestAnOutcomeNamesItsNumbersThatCameAsText(t *testing.T) {
 			{decision.Field{Kind: decision.Text, Text: "n/a"}, "20095", nil},
 		} {
 			o := decision.Outcome{ModelID: id, Attributes: row(c.income, c.zip)}
-			if got := n.Outcomes.NumbersAsText(n.w().Principal.TenantID, &o); !slices.Equal(got, c.want) {
+			if got := n.Registry.NumbersAsText(n.w().Principal.TenantID, &o); !slices.Equal(got, c.want) {
 				t.Errorf("%s, %v: got %q, want %q", kind, o.Attributes, got, c.want)
 			}
 		}

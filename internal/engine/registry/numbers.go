@@ -1,4 +1,4 @@
-package outcomes
+package registry
 
 import (
 	"slices"
@@ -11,21 +11,17 @@ import (
 // NumbersAsText returns the sorted names of an outcome's texts that its model knows only as
 // numbers: for that model they are missing. An outcome without a model has none, as asking all
 // models would make its cost grow with their number.
-func (s *Outcomes) NumbersAsText(tenant string, o *decision.Outcome) (names []string) {
+func (s *Registry) NumbersAsText(tenant string, o *decision.Outcome) (names []string) {
 	if o.ModelID == "" {
 		return nil
 	}
+	mr := s.Machine.Directory.Models().Get(o.ModelID)
+	if mr == nil || mr.TenantID != tenant {
+		return nil
+	}
+	view := mr.Actor.Published().View
 	for _, row := range [...]decision.Row{o.Attributes, o.Context, o.OfferAttributes} {
-		if !slices.ContainsFunc(row, beginsAsNumber) {
-			continue
-		}
-		mr, err := s.Machine.Directory.Find(tenant, o.ModelID)
-		if err != nil {
-			return nil
-		}
-		if view, ok := mr.Actor.Published().View.(learn.InputView); ok {
-			names = append(names, knownAsNumbers(view, row)...)
-		}
+		names = append(names, knownAsNumbers(view, row)...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -37,7 +33,11 @@ func beginsAsNumber(f decision.Field) bool {
 
 // knownAsNumbers returns the texts of a row that a model does not know, and would know as numbers.
 // So a new category of digits, such as a postcode, is not among them.
-func knownAsNumbers(view learn.InputView, row decision.Row) (names []string) {
+func knownAsNumbers(model learn.View, row decision.Row) (names []string) {
+	view, ok := model.(learn.InputView)
+	if !ok || !slices.ContainsFunc(row, beginsAsNumber) {
+		return nil
+	}
 	var numbers decision.Row
 	for _, name := range view.AppendUnknown(nil, row) {
 		if f := row.Get(name); f != nil && beginsAsNumber(*f) {

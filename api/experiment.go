@@ -1,5 +1,7 @@
 package api
 
+import "fmt"
+
 // Experiment divides the customers of a family between its champion and
 // challengers.
 type Experiment struct {
@@ -122,6 +124,42 @@ type VariantResult struct {
 	Value *VariantValue `json:"value,omitempty"`
 	// Late is nil unless some variant has a late answer.
 	Late *LateAnswers `json:"late,omitempty"`
+	// DaysWarning is nil unless some days put the comparison with the champion in doubt. Anytime is then
+	// not conclusive, and the variant is not promoted.
+	DaysWarning *DaysWarning `json:"daysWarning,omitempty"`
+}
+
+// DaysWarning names the days that put a verdict in doubt.
+type DaysWarning struct {
+	Reason string `json:"reason"` // DaysBehind or DaysFell
+	From   Date   `json:"from"`
+	To     Date   `json:"to"` // included
+	// One of them is the champion. The leader has the higher rate over the whole experiment.
+	Leader DaysOfVariant `json:"leader"`
+	Rival  DaysOfVariant `json:"rival"`
+}
+
+// String says what was found, and what to do.
+func (w *DaysWarning) String() string {
+	found := fmt.Sprintf("%s leads, but is behind %s: %.4f against %.4f", w.Leader.Variant, w.Rival.Variant, w.Leader.Rate, w.Rival.Rate)
+	if w.Reason == DaysFell {
+		found = fmt.Sprintf("%s has a rate of %.4f, and %.4f on its other days", w.Rival.Variant, w.Rival.Rate, w.Rival.OtherRate)
+	}
+	return fmt.Sprintf("from %s to %s %s. Check that the acceptances of both arrive. If the warning stays, start a new experiment", w.From, w.To, found)
+}
+
+// The reasons of a DaysWarning.
+const (
+	DaysBehind = "leader_behind" // the leader is clearly behind on the last days
+	DaysFell   = "rival_fell"    // the rival's rate alone fell on these days, and the other days show no winner
+)
+
+// DaysOfVariant is what a variant had on the days of a warning.
+type DaysOfVariant struct {
+	Variant   string  `json:"variant"`
+	Samples   uint64  `json:"samples"`
+	Rate      float64 `json:"rate"`
+	OtherRate float64 `json:"otherRate"` // on the other days
 }
 
 // LateAnswers came after the reward windows of their decisions. They are not among the samples.
@@ -151,6 +189,8 @@ func (v *VariantResult) Verdict() string {
 		return "too few samples"
 	case v.InDoubt():
 		return "late answers could change it"
+	case v.DaysWarning != nil:
+		return "its days put it in doubt"
 	case v.Value == nil || v.Value.Anytime.Direction() == rate:
 		return [...]string{"no difference yet", "better", "worse"}[rate]
 	}

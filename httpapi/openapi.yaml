@@ -7132,6 +7132,26 @@ components:
         anytime: {$ref: "#/components/schemas/AnytimeComparison"}
         value: {$ref: "#/components/schemas/VariantValue"}
         late: {$ref: "#/components/schemas/LateAnswers"}
+        daysWarning: {$ref: "#/components/schemas/DaysWarning"}
+    DaysWarning:
+      type: object
+      description: "days that put the comparison with the champion in doubt; absent if there are none. anytime is then not conclusive, and autoPromote does not promote the variant. The leader has the higher rate over the whole experiment; it or its rival is the champion"
+      required: [reason, from, to, leader, rival]
+      properties:
+        reason: {type: string, enum: [leader_behind, rival_fell], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its acceptances got lost, and the other days show no winner"}
+        from: {type: string, format: date}
+        to: {type: string, format: date, description: included}
+        leader: {$ref: "#/components/schemas/DaysOfVariant"}
+        rival: {$ref: "#/components/schemas/DaysOfVariant"}
+    DaysOfVariant:
+      type: object
+      description: what a variant had on the days of a warning
+      required: [variant, samples, rate, otherRate]
+      properties:
+        variant: {type: string}
+        samples: {type: integer, format: int64}
+        rate: {type: number, format: double}
+        otherRate: {type: number, format: double, description: on the other days}
     LateAnswers:
       type: object
       description: "answers that came after the reward windows of their decisions, and are not among the samples; absent unless some variant has one"

@@ -173,6 +173,9 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 	}
 	var open, excess uint64
 	for _, v := range r.Variants {
+		if v.DaysWarning != nil {
+			fmt.Fprintf(w, "\ndays         %s\n", v.DaysWarning)
+		}
 		open, excess = open+v.Open, excess+v.Excess
 	}
 	if excess > 0 {

@@ -44,3 +44,14 @@ func TestResultsSayWhatWasLeftOut(t *testing.T) {
 		t.Errorf("got %q, %v, want %q", out.String(), err, want)
 	}
 }
+
+func TestResultsNameTheDaysInDoubt(t *testing.T) {
+	var out strings.Builder
+	w := api.DaysWarning{Reason: api.DaysFell, From: 1, To: 2, Rival: api.DaysOfVariant{Variant: "__champion__", OtherRate: 0.3}}
+	err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Variants: []api.VariantResult{{Variant: "next", DaysWarning: &w}}})
+	for _, want := range []string{"its days put it in doubt", "from 1970-01-02 to 1970-01-03 __champion__ has a rate of 0.0000, and 0.3000 on its other days"} {
+		if err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("got %q, %v, want %q", out.String(), err, want)
+		}
+	}
+}

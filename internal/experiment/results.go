@@ -29,6 +29,7 @@ type Count struct {
 	designEffect float64 // of Tally; 0 is 1
 	// The dispersions of the numbers of samples and of positive ones, of Tally; 0 is 1.
 	dispersion, positiveDispersion float64
+	wholeEffect                    float64 // the design effect with the excess
 	earned                         earnings
 	late                           *lateCount // nil unless a variant has a late answer
 }
@@ -56,6 +57,9 @@ type Results struct {
 	// CountedSince is the change of the split at which the counts started again, in Unix milliseconds.
 	CountedSince int64 `json:"countedSince,omitempty"`
 	MixedSplits  bool  `json:"mixedSplits,omitempty"` // see Plan.Mixed
+
+	level      float64   // of one comparison
+	dayEffects []float64 // the design effects of the variants' days, which have the excess too
 }
 
 // Evaluate returns the results; counts[i] is that of Variants[i].
@@ -63,7 +67,7 @@ func (p *Plan) Evaluate(counts []Count) Results {
 	const champion = 1
 	base := counts[champion]
 	level := alpha / float64(max(len(p.Variants)-2, 1))
-	results := Results{Variants: make([]VariantResult, 0, len(counts)), MixedSplits: p.Mixed}
+	results := Results{Variants: make([]VariantResult, 0, len(counts)), MixedSplits: p.Mixed, level: level}
 	assigned, shares := make([]uint64, len(counts)), make([]float64, len(counts))
 	valued := slices.ContainsFunc(counts, Count.valued)
 	for i, c := range counts {
@@ -88,6 +92,7 @@ func (p *Plan) Evaluate(counts []Count) Results {
 			}
 		}
 		results.Variants = append(results.Variants, r)
+		results.dayEffects = append(results.dayEffects, max(c.effect(), c.wholeEffect))
 	}
 	results.SRM.ChiSquare, results.SRM.PValue = ChiSquare(assigned, shares)
 	results.SRM.Warning = results.SRM.PValue < srmAlpha

@@ -127,6 +127,7 @@ func (s *Experiments) Results(tenant, id string, at decision.Time) (Results, err
 	if err != nil {
 		return Results{}, err
 	}
+	s.checkDays(tenant, x, &r)
 	return Results{Experiment: x, Results: r, Shadow: s.scoring.Shadow(s.Machine.Directory.Experiment(x.ID), r.Variants)}, nil
 }
 

@@ -29,8 +29,12 @@ func (s *Experiments) PromoteWinners(ctx context.Context, at decision.Time) {
 		}
 		s.Machine.RLock()
 		winner, results := s.Machine.Catalogue.Winner(x.TenantID, x.ID, at)
+		shown, err := s.Machine.Catalogue.Experiment(x.TenantID, x.ID)
 		s.Machine.RUnlock()
-		if winner == nil {
+		if winner == nil || err != nil {
+			continue
+		}
+		if s.checkDays(x.TenantID, shown, &results); winner.DaysWarning != nil { // the winner is one of the results
 			continue
 		}
 		log := s.Log.Info().Str("tenant", x.TenantID).Str("experiment", x.Key).Str("model", winner.ModelID)

@@ -1,0 +1,56 @@
+package engine
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/machine"
+)
+
+// Each model has 300 answers on each of four days. The percentages of yeses are those of the days.
+func TestDaysHoldBackAPromotion(t *testing.T) {
+	const day = decision.Time(24 * 3600 * 1000)
+	for name, c := range map[string]struct {
+		champion, challenger [4]int
+		want                 string
+	}{
+		"better":                        {[4]int{20, 20, 20, 20}, [4]int{40, 40, 40, 40}, "better"},
+		"the champion's yeses get lost": {[4]int{30, 30, 0, 0}, [4]int{30, 30, 30, 30}, "its days put it in doubt"},
+		"they got lost for a while":     {[4]int{30, 0, 0, 30}, [4]int{30, 30, 30, 30}, "its days put it in doubt"},
+		"behind on the last day":        {[4]int{20, 20, 20, 20}, [4]int{50, 50, 50, 5}, "its days put it in doubt"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n, at := fresh(t), now()
+			champion, challenger := n.rivals()
+			more := fmt.Appendf(nil, `{"autoPromote":true,"promoteAfterDays":1,"startedAt":"%s",`, at-5*day)
+			x := n.experiment(bytes.Replace(definition("e", "active", champion.ID, 50, challenger.ID, 50), []byte("{"), more, 1))
+			var all []machine.OutcomeInput
+			for id, rates := range map[string][4]int{champion.ID: c.champion, challenger.ID: c.challenger} {
+				for i := range 1200 {
+					kind := "dismiss"
+					if i%100 < rates[i/300] {
+						kind = "click"
+					}
+					o := outcome(kind, fmt.Sprint(id, "-", i), "o")
+					o.ModelID, o.At = id, int64(at-decision.Time(4-i/300)*day)
+					all = append(all, o)
+				}
+				n.record(all[len(all)-1200 : len(all)-600]...)
+				n.record(all[len(all)-600:]...)
+			}
+			r, err := n.Experiments.Results("t1", x.ID, at)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := r.Variants[1].Verdict(); got != c.want {
+				t.Errorf("got the verdict %q, want %q", got, c.want)
+			}
+			n.Experiments.PromoteWinners(n.ctx, at)
+			if got := n.get(challenger.ID).RegistryStatus; (got == decision.RegistryChampion) != (c.want == "better") {
+				t.Errorf("the challenger is %s with the verdict %q", got, c.want)
+			}
+		})
+	}
+}

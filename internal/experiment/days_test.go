@@ -1,0 +1,164 @@
+package experiment
+
+import (
+	"flag"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/praetor-engine/praetor/api"
+)
+
+var dayRuns = flag.Int("day-runs", 40, "experiments for each case of TestDaysAgainstTheTruth")
+
+// course is a true rate by day.
+type course func(day int) float64
+
+func steady(rate float64) course { return func(int) float64 { return rate } }
+
+// times multiplies the rate on the days from to end−1.
+func (c course) times(factor float64, from, end int) course {
+	return func(day int) float64 {
+		if day >= from && day < end {
+			return factor * c(day)
+		}
+		return c(day)
+	}
+}
+
+// weekly halves the rate at weekends.
+func (c course) weekly() course { return c.times(0.5, 5, 7).times(0.5, 12, 14).times(0.5, 19, 21) }
+
+func trialDay(day int, champion, challenger Count) api.TrialDay {
+	return api.TrialDay{Date: api.Date(day), Variants: []api.TrialFigures{
+		{Variant: Champion, Samples: champion.Samples, Positives: champion.Positives},
+		{Variant: "next", Samples: challenger.Samples, Positives: challenger.Positives},
+	}}
+}
+
+// checked returns the challenger's result before and after the check of the days.
+func checked(p *Plan, counts []Count, days []api.TrialDay) (before, after VariantResult) {
+	r := p.Evaluate(counts)
+	r.Variants[1].Variant = "next"
+	before = r.Variants[1]
+	r.CheckDays(days)
+	return before, r.Variants[1]
+}
+
+// A look on each of 21 days at experiments whose truth is known. In a healthy one a warning is a false
+// alarm. In a broken one a verdict is wrong from the day on which it breaks.
+func TestDaysAgainstTheTruth(t *testing.T) {
+	const days, healthy = 21, -1
+	learns := course(func(day int) float64 { return min(0.08+0.01*float64(day), 0.15) })
+	for _, c := range []struct {
+		name                 string
+		champion, challenger course
+		daily                int    // decisions of a variant; half as many at weekends
+		delay                [2]int // days that the yeses of champion and challenger take
+		breaks               int
+		most                 int // percent of the experiments with a false alarm, or with a wrong verdict at the end; 100: a known limit
+	}{
+		{"equal", steady(0.1), steady(0.1), 1000, [2]int{}, healthy, 3},
+		{"equal, weekly", steady(0.1).weekly(), steady(0.1).weekly(), 1000, [2]int{}, healthy, 3},
+		{"better", steady(0.1), steady(0.12), 1000, [2]int{}, healthy, 5},
+		{"better, rare", steady(0.01), steady(0.02), 300, [2]int{}, healthy, 5},
+		{"worse", steady(0.12), steady(0.1), 1000, [2]int{}, healthy, 5},
+		{"better, weekly", steady(0.1).weekly(), steady(0.12).weekly(), 1000, [2]int{}, healthy, 8},
+		{"better, weekly, large", steady(0.1).weekly(), steady(0.11).weekly(), 10000, [2]int{}, healthy, 3},
+		{"better, both halve", steady(0.1).times(0.5, 4, days), steady(0.12).times(0.5, 4, days), 1000, [2]int{}, healthy, 10},
+		{"learns", steady(0.1), learns, 1000, [2]int{}, healthy, 5},
+		{"learns, weekly", steady(0.1).weekly(), learns.weekly(), 1000, [2]int{}, healthy, 50},
+		{"better, both 2 days late", steady(0.1), steady(0.12), 1000, [2]int{2, 2}, healthy, 5},
+		{"better, champion a day late", steady(0.1), steady(0.12), 1000, [2]int{1, 0}, healthy, 100},
+		{"better, champion 3 days late", steady(0.1), steady(0.12), 1000, [2]int{3, 0}, healthy, 100},
+		{"all yeses lost", steady(0.1).times(0, 7, days), steady(0.1), 1000, [2]int{}, 7, 1},
+		{"all yeses lost, rare", steady(0.01).times(0, 7, days), steady(0.01), 300, [2]int{}, 7, 8},
+		{"all yeses lost for 3 days", steady(0.1).times(0, 7, 10), steady(0.1), 1000, [2]int{}, 7, 3},
+		{"all yeses lost at first", steady(0.1).times(0, 0, 3), steady(0.1), 1000, [2]int{}, 3, 3},
+		{"half lost", steady(0.1).times(0.5, 7, days), steady(0.1), 1000, [2]int{}, 7, 3},
+		{"half lost, weekly", steady(0.1).weekly().times(0.5, 7, days), steady(0.1).weekly(), 1000, [2]int{}, 7, 5},
+		{"half of the challenger's lost", steady(0.1), steady(0.1).times(0.5, 7, days), 1000, [2]int{}, 7, 3},
+		{"30 % lost", steady(0.1).times(0.7, 7, days), steady(0.1), 1000, [2]int{}, 7, 20},
+		{"15 % lost", steady(0.1).times(0.85, 7, days), steady(0.1), 1000, [2]int{}, 7, 70},
+		{"the leader falls behind", steady(0.1), steady(0.15).times(0.4, 18, days), 1000, [2]int{}, 18, 25},
+	} {
+		p, rng := plan(t, "e", 0, 50_00, 50_00), rand.New(rand.NewPCG(8, 1))
+		var warned, looks, named, namedAtEnd, namedWithout int
+		for range *dayRuns {
+			var history []api.TrialDay
+			var before, after VariantResult
+			var warns, names, namesWithout bool
+			counts, yeses := make([]Count, 3), make([][2]uint64, 2*days)
+			for day := range days {
+				n := c.daily / (1 + day%7/5)
+				var today [2]Count
+				for i, truth := range []course{c.champion, c.challenger} {
+					x := binomial(rng, n, max(truth(day), 1e-12))
+					yeses[day+c.delay[i]][i] = x // noes come at once
+					today[i] = Count{Samples: uint64(n) - x + yeses[day][i], Positives: yeses[day][i]}
+					counts[1+i].Samples += today[i].Samples
+					counts[1+i].Positives += today[i].Positives
+				}
+				history = slices.Insert(history, 0, trialDay(day, today[0], today[1]))
+				before, after = checked(p, counts, history)
+				warns, looks = warns || after.DaysWarning != nil, looks+count(after.DaysWarning != nil)
+				if day >= c.breaks {
+					names, namesWithout = names || after.Anytime.Conclusive, namesWithout || before.Anytime.Conclusive
+				}
+			}
+			warned += count(warns)
+			named, namedAtEnd, namedWithout = named+count(names), namedAtEnd+count(after.Anytime.Conclusive), namedWithout+count(namesWithout)
+		}
+		t.Logf("%-32s warned %4d, at %4.1f %% of the looks; verdict %4d, at the end %4d; without the check %4d", c.name, warned, 100*float64(looks)/float64(days**dayRuns), named, namedAtEnd, namedWithout)
+		bad := namedAtEnd
+		if c.breaks == healthy {
+			bad = warned
+		}
+		if 100*bad > c.most**dayRuns {
+			t.Errorf("%s: got %d of %d, want at most %d %%", c.name, bad, *dayRuns, c.most)
+		}
+	}
+}
+
+// Days have the excess too. One customer's outcomes neither raise a warning nor hide a loss.
+func TestDaysWithAHeavyCustomer(t *testing.T) {
+	const days, daily = 10, 1000
+	for _, c := range []struct {
+		name     string
+		champion course
+		heavy    int // the variant whose customer says no 2000 times on the last day
+		want     bool
+	}{
+		{"better, in the challenger", steady(0.07), 1, false},
+		{"better, in the champion", steady(0.07), 0, false},
+		{"lost yeses", steady(0.1).times(0, 5, days), 0, true},
+	} {
+		p, rng, warned := plan(t, "e", 0, 50_00, 50_00), rand.New(rand.NewPCG(9, 1)), 0
+		const runs = 20
+		for range runs {
+			tallies := []*Tally{{}, {}, {}}
+			var history []api.TrialDay
+			for day := range days {
+				var today [2]Count
+				add := func(variant int, customer uint64, positive bool) {
+					tallies[1+variant].Add(customer, positive, 0, 0, 0)
+					today[variant].Samples++
+					today[variant].Positives += uint64(count(positive))
+				}
+				for range daily {
+					add(0, rng.Uint64(), rng.Float64() < c.champion(day))
+					add(1, rng.Uint64(), rng.Float64() < 0.1)
+				}
+				for range 2000 * count(day == days-1) {
+					add(c.heavy, 1, false)
+				}
+				history = slices.Insert(history, 0, trialDay(day, today[0], today[1]))
+			}
+			_, v := checked(p, Counts(0, tallies...), history)
+			warned += count(v.DaysWarning != nil)
+		}
+		if want := runs * count(c.want); warned != want {
+			t.Errorf("%s: got %d warnings in %d experiments, want %d", c.name, warned, runs, want)
+		}
+	}
+}

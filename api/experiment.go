@@ -184,6 +184,7 @@ func (v *VariantResult) InDoubt() bool { return v.Late != nil && v.Late.Warning 
 // is "better" or "worse" only if rate and value both show that.
 func (v *VariantResult) Verdict() string {
 	rate := v.Anytime.Direction()
+	ofRate := [...]string{"rate not decided", "higher rate", "lower rate"}[rate]
 	switch {
 	case v.InsufficientData:
 		return "too few samples"
@@ -191,11 +192,12 @@ func (v *VariantResult) Verdict() string {
 		return "late answers could change it"
 	case v.DaysWarning != nil:
 		return "its days put it in doubt"
+	case v.Value != nil && v.Value.Missing:
+		return ofRate + ", values are missing"
 	case v.Value == nil || v.Value.Anytime.Direction() == rate:
 		return [...]string{"no difference yet", "better", "worse"}[rate]
 	}
-	return [...]string{"rate not decided", "higher rate", "lower rate"}[rate] + ", " +
-		[...]string{"value not decided", "earns more", "earns less"}[v.Value.Anytime.Direction()]
+	return ofRate + ", " + [...]string{"value not decided", "earns more", "earns less"}[v.Value.Anytime.Direction()]
 }
 
 // Direction is 0 without a conclusion, 1 for more than the champion, 2 for less.
@@ -215,6 +217,8 @@ type VariantValue struct {
 	Uplift float64 `json:"uplift"` // of the means
 	// Anytime bounds the uplift. It is nil for the champion, and where there is nothing to compare.
 	Anytime *Anytime `json:"anytime,omitempty"`
+	// Missing says that this variant or the champion has successes, but no value. Anytime is nil then.
+	Missing bool `json:"missing,omitempty"`
 }
 
 // ShadowResults compare the scores that an experiment's models gave to the same

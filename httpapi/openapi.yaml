@@ -7170,6 +7170,7 @@ components:
       properties:
         mean: {type: number, format: double, description: conversion value of a sample; one without a value counts as 0}
         uplift: {type: number, format: double, description: of the mean over the champion's}
+        missing: {type: boolean, description: "this variant or the champion has positive samples, but no value. There is no anytime then; absent: false"}
         anytime: {$ref: "#/components/schemas/AnytimeComparison"}
     SampleRatio:
       type: object

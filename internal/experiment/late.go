@@ -151,6 +151,9 @@ func (p *Plan) doubt(results *Results, counts []Count) {
 		v.Late.Warning = withhold(&v.Anytime, grown(w.Anytime, rate(l.only)-rate(base), l.only.variance()+base.variance()))
 		v.Anytime.Lower, v.Anytime.Upper = max(v.Anytime.Lower, -1), min(v.Anytime.Upper, 1)
 		if w.Value == nil || w.Value.Anytime == nil {
+			if v.Value == nil && w.Value != nil && w.Value.Missing && v.Anytime.Conclusive { // all values are late, and one of the two has none
+				v.Late.Warning = true
+			}
 			continue
 		}
 		variance, _ := l.only.valueVariance(base)

@@ -75,13 +75,17 @@ func (g *groups) earnings() (e earnings) {
 
 func (c Count) valued() bool { return c.earned.size > 0 }
 
+// lacksValues reports whether there are successes, and none has a value.
+func (c Count) lacksValues() bool { return c.Positives > 0 && !c.valued() }
+
 func (c Count) meanValue() float64 { return c.earned.sum / float64(max(c.Samples, 1)) }
 
 // valueAgainst compares the mean value of a sample with that of the base, by the test of anytime.
 // It expects differences of effectScale times the mean. There is no interval without samples or values.
+// Successes without any value may have earned anything.
 func (c Count) valueAgainst(base Count, level float64) *api.VariantValue {
-	r := &api.VariantValue{Mean: c.meanValue(), Uplift: c.meanValue() - base.meanValue()}
-	if c.Samples == 0 || base.Samples == 0 || !c.valued() && !base.valued() {
+	r := &api.VariantValue{Mean: c.meanValue(), Uplift: c.meanValue() - base.meanValue(), Missing: c.lacksValues() || base.lacksValues()}
+	if r.Missing || c.Samples == 0 || base.Samples == 0 || !c.valued() && !base.valued() {
 		return r
 	}
 	variance, scale := c.valueVariance(base)

@@ -67,10 +67,46 @@ func TestOneValueDecidesNothing(t *testing.T) {
 		for customer := range uint64(2000) {
 			tallies[1+customer%2].Add(customer, true, 0, 0, 0)
 		}
+		tallies[1].AddValue(0, min(math.Abs(value), minValue), 0, 0, 0) // without any there is no comparison
 		tallies[2].AddValue(1, value, 0, 0, 0)
 		r := p.Evaluate(Counts(0, tallies...))
 		if _, err := json.Marshal(r); err != nil || r.Variants[1].Value != nil && r.Variants[1].Value.Anytime.Conclusive {
 			t.Errorf("value %v: got %+v, %v, want no verdict", value, r.Variants[1].Value, err)
+		}
+	}
+}
+
+// Where the yeses of one variant come without values, nobody knows what it earns.
+func TestValuesOfOneVariantDecideNothing(t *testing.T) {
+	p, d := plan(t, "e", 0, 50_00, 50_00), Definition{AutoPromote: true, Status: StatusActive}
+	for _, c := range []struct {
+		name    string
+		yeses   [2]uint64 // of 100, champion first
+		sends   int
+		late    bool
+		verdict string
+	}{
+		{"the challenger", [2]uint64{10, 20}, 1, false, "higher rate, values are missing"},
+		{"the challenger, equal rates", [2]uint64{10, 10}, 1, false, "rate not decided, values are missing"},
+		{"the champion", [2]uint64{10, 20}, 0, false, "higher rate, values are missing"},
+		{"the champion, late", [2]uint64{10, 20}, 0, true, "late answers could change it"},
+		{"the only one with yeses", [2]uint64{0, 20}, 1, false, "better"},
+	} {
+		tallies := []*Tally{{}, {}, {}}
+		for customer := range uint64(4000) {
+			i := int(customer % 2)
+			yes := customer/2%100 < c.yeses[i]
+			tallies[1+i].Add(customer, yes, 0, 0, 0)
+			if yes && i == c.sends && c.late {
+				tallies[1+i].AddLate(customer, Late{Value: 30})
+			} else if yes && i == c.sends {
+				tallies[1+i].AddValue(customer, 30, 0, 0, 0)
+			}
+		}
+		r := p.Evaluate(Counts(0, tallies...))
+		winner := d.Promote(&r, PromotionInput{StartedAt: 1, Now: 2, AUC: func(string) (float64, bool) { return 0, false }})
+		if got := r.Variants[1].Verdict(); got != c.verdict || (winner != nil) != (c.verdict == "better") {
+			t.Errorf("values of %s: got %q and promoted %v, want %q", c.name, got, winner != nil, c.verdict)
 		}
 	}
 }

@@ -161,7 +161,7 @@ async function experiment(api, rates, answers, values = [], startedAt, promoted 
   }
   const e = await api("POST", "v1/experiments", { key: "cards", name: "Cards", status: "active", startedAt, championModelId: ids[0], challengers: ids.slice(1).map((modelId) => ({ modelId, trafficPct: 33.33 })) });
   for (const [k, rate] of Object.values(rates).entries()) {
-    await api("POST", "v1/respond/bulk", { outcomes: await times(answers, (i) => ({ customerId: `c${k}-${i}`, offerId: `offer-${k}`, modelId: ids[k], outcome: i % 100 < rate ? "accept" : "dismiss", conversionValue: values[k] })) });
+    if (answers) await api("POST", "v1/respond/bulk", { outcomes: await times(answers, (i) => ({ customerId: `c${k}-${i}`, offerId: `offer-${k}`, modelId: ids[k], outcome: i % 100 < rate ? "accept" : "dismiss", conversionValue: values[k] })) });
   }
   return { ids, id: e.id };
 }
@@ -268,6 +268,37 @@ state("a test may not be stopped when one variant gets no yes any more", async (
   await page.reload();
   assert.doesNotMatch(await says(`tests/${id}`, /Points to champion/), /you may stop|Make New the champion|judge by the whole/);
   for (const path of ["", "today"]) await says(path, /Not decided: Old has had no yes since/);
+});
+
+state("a test without answers for days says so", async ({ api, says }) => {
+  const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString(), { id, ids } = await experiment(api, { Old: 0, Same: 0, Third: 0 }, 0, [], ago(6));
+  await says(`tests/${id}`, /Not decided: no answer since/);
+  await api("POST", "v1/respond/bulk", { outcomes: await times(30, (i) => ({ customerId: `c${i}`, offerId: "card", modelId: ids[i % 3], outcome: "dismiss", timestamp: ago(4) })) });
+  assert.doesNotMatch(await says(`tests/${id}`, /Not decided: no answer since/), /Let it run/);
+  await says("today", /Not decided: no answer since/);
+});
+
+state("a variant does not earn more because the other sends no values", async ({ api, says }) => {
+  const { id } = await experiment(api, { Old: 10, New: 30, Same: 10 }, 700, [undefined, 20, 20]);
+  assert.doesNotMatch(await says(`tests/${id}`, /No yes of Old has a value/, /New is accepted more/), /earns more|you may stop|Let it run|champion's 0/);
+});
+
+state("a loser is named in the list of models and in its dialog", async ({ page, api, says, click }) => {
+  const { ids } = await experiment(api, { Old: 20, Bad: 5, Good: 40 }, 700);
+  await says("models", /Bad\s.*is worse than the champion in its test/, /1 of 3 models needs attention/);
+  await says(`models/${ids[1]}`);
+  await click("Make champion");
+  await says("", /Last 14 days/);
+  assert.match(await page.getByRole("dialog").innerText(), /the champion\?\s+Bad is worse than the champion in its test\.[^]*Good is better/);
+});
+
+state("a winner of another family says why it has no button", async ({ page, api, says }) => {
+  const { id, ids } = await experiment(api, { Old: 20, New: 40, Same: 20 }, 700);
+  await api("PUT", `v1/algorithm-models/${ids[1]}`, { family: "loans" });
+  await says(`tests/${id}`, /New is better/, /New is of the family loans, so it cannot become the champion of cards/);
+  await api("PUT", `v1/algorithm-models/${ids[1]}`, { family: "cards" });
+  await page.reload();
+  await says("", /Make New the champion/);
 });
 
 state("a test has no loser where late answers could change that", async ({ api, says }) => {

@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, comparable, differ, expected, fellFrom, interval, liftRange, lostNoes, merit, roseFrom, together, turn } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, comparable, differ, expected, fellFrom, interval, liftRange, lostNoes, merit, roseFrom, together } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -85,23 +85,6 @@ test("an offer that has lost its noes is found, and one whose share has doubled 
   const week = (last) => ({ responses: 1000 + last.responses, positives: 100 + last.positives, previous: { responses: 1400, positives: 140 } });
   const found = (responses, positives) => roseFrom(week({ responses, positives }), { responses, positives }, together(10));
   assert.deepEqual([found(40, 40)?.positives, found(3, 3), found(4000, 1000)], [240, undefined, undefined]);
-});
-
-test("a steady lead seldom turns in 14 daily looks, also while it grows", (t) => {
-  const random = generator(5), draw = (responses, rate) => ({ responses, positives: Array.from({ length: responses }, random).filter((x) => x < rate).length });
-  const turned = (daily, rate, lead) => Array.from({ length: 100 }, () => {
-    const [a, b] = [[], []];
-    return Array.from({ length: 14 }).some((_, day) => a.unshift(draw(daily, rate + lead(day))) && b.unshift(draw(daily, rate)) && turn(a, b));
-  }).filter(Boolean).length;
-  const got = [turned(150, 0.2, () => 0.01), turned(150, 0.01, () => 0.01), turned(10, 0.2, () => 0.05), turned(150, 0.2, (day) => day / 100)];
-  t.diagnostic(JSON.stringify(got));
-  assert.ok(Math.max(...got) <= 1);
-});
-
-test("a lead turns when the leader is behind or the other alone gets no yes", () => {
-  const days = (...yeses) => yeses.map((positives) => ({ responses: 500, positives })); // newest first
-  const got = [[days(20, 20, 400), days(100, 100, 100)], [days(100, 100, 100), days(0, 100, 100)], [days(2, 150, 150), days(0, 100, 100)]].map((sides) => turn(...sides));
-  assert.deepEqual(got.map((t) => t && [t.days, t.stopped]), [[2, false], [1, true], undefined]);
 });
 
 const sum = (all) => ({ responses: all.reduce((n, c) => n + c.responses, 0), positives: all.reduce((n, c) => n + c.positives, 0) });

@@ -6,7 +6,7 @@ import { auc, field, num, pct } from "./format";
 import { stopped } from "./models";
 import { Act, Dialog, Problem } from "./parts";
 import { plainly } from "./refusals";
-import { actsAsChampion, challenges, conclusion, latest, openTest, resultsOf, takesPart, useNames } from "./verdict";
+import { actsAsChampion, against, challenges, conclusion, latest, openTest, resultsOf, takesPart, useNames } from "./verdict";
 
 const trained = (type: string): boolean => type !== "external_endpoint";
 
@@ -106,6 +106,7 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
   const open = openTest(model.family, tests), replaced = champion?.modelId ?? (open ?? last)?.championModelId;
   const before = replaced !== model.id && family.data?.members.find((m: any) => m.modelId === replaced);
   const now = useGet<any>(`v1/algorithm-models/${model.id}`).data, idle = now && stopped(now);
+  const results = useGet<any>(family.data && last ? resultsOf(last.id) : null).data, doubt = results && objection(last, results, model.id);
   const [breaches, setBreaches] = useState<any[]>();
   const run = async () => {
     const set = (status: string) => call("POST", `v1/models/${model.id}/registry`, { status, ...(breaches && { bypassRollbackGuard: true }) });
@@ -126,6 +127,7 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
   };
   return (
     <Dialog title={`Make ${model.name} the champion?`} confirm={breaches ? "Make it the champion all the same" : `Make ${model.name} the champion`} danger={!!(breaches || idle)} close={close} run={run}>
+      {doubt && <p><strong>{model.name} {doubt}.</strong></p>}
       <p>From now on all of <em>{model.family}</em> get it. {champion ? `${champion.name} becomes a challenger, and a test with it as the champion ends. You can make it the champion again.` : open && before ? `The test “${open.name}” ends. Its champion is ${before.name}.` : "The family has no champion now."}</p>
       {idle && <p><strong>{model.name} is {idle}.</strong> While it is, requests to the family would get an error and no score.</p>}
       <Compare models={[...(before ? [{ id: before.modelId, name: before.name }] : []), model]} />
@@ -133,6 +135,12 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
       {breaches && <ul>{breaches.map((b) => <li>{signal(b.signal)}: {b.value.toFixed(2)}, the limit is {b.threshold.toFixed(2)}</li>)}</ul>}
     </Dialog>
   );
+}
+
+/** What a test says against promoting a model. Its verdict may be about another one. */
+function objection(test: any, results: any, modelId: string): string {
+  const winner = conclusion(test, results, new Map()).winner;
+  return against(test, results, modelId) || (winner && winner.modelId !== modelId ? "is not the winner of its test" : "");
 }
 
 /** The verdict of a test. The share of yes alone misses values and late answers. */

@@ -107,19 +107,6 @@ export function lostNoes(week: Count & { previous: Count }, days: Count[], z: nu
   return found;
 }
 
-/** For how many of the last days, which come newest first, a lead of the whole test is in doubt: the leader
- *  is surely behind, or the other has stopped getting yeses (`stopped`). A lead that only grows or shrinks is none of these. */
-export function turn(leader: Count[], other: Count[]): { days: number; stopped: boolean; leader: Count; other: Count } | undefined {
-  const sum = (of: Count[], from: number, to?: number): Count => ({ ...add(of.slice(from, to)), designEffect: of[0].designEffect });
-  for (let days = leader.length - 1; days > 0; days--) {
-    const a = sum(leader, 0, days), b = sum(other, 0, days), earlier = sum(other, days);
-    // Where the leader lacks its yeses too, they may come in a batch at night.
-    const half = interval(earlier, zClear)[0] / 2, stopped = !b.positives && interval(b, zClear)[1] < half && share(a) > half;
-    if (stopped || (share(a) < share(b) && differ(a, b, zClear))) return { days, stopped, leader: a, other: b };
-  }
-  return undefined;
-}
-
 /** Whether it is no chance that an offer has none of the last days' answers: its share of the week's would be
  *  ten of them or more. Chance gives none of ten once in 22 000 times. */
 export const missed = (offer: Count, week: Count, last: Count): boolean => offer.responses * last.responses >= 10 * Math.max(week.responses, 1);

@@ -8,7 +8,7 @@ import { Promote, Undo } from "./model-actions";
 import { stopped } from "./models";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { conclusion, disagreement, ends, isOpen, openTest, resultsOf, takesPart, useNames, variantName } from "./verdict";
+import { conclusion, disagreement, ends, isOpen, openTest, resultsOf, takesPart, useNames, variantName, withoutValues } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
 export const isOptimization = (id: string): boolean => /^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id);
@@ -18,7 +18,7 @@ export const Test = ({ id }: { id: string }) => (isOptimization(id) ? <Optimizat
 function Experiment({ id }: { id: string }) {
   const path = `v1/experiments/${encodeURIComponent(id)}`;
   const experiment = useGet<any>(path), results = useGet<any>(resultsOf(id));
-  const e = experiment.data, r = results.data, names = useNames(e?.family ?? null);
+  const e = experiment.data, r = results.data, names = useNames(e ? "" : null); // a challenger may be of another family
   const family = useGet<any>(e?.family ? `v1/families/${encodeURIComponent(e.family)}` : null).data, unanswered = useUnanswered(e, family);
   if (!e) return experiment.error ? <Problem error={experiment.error} again={experiment.again} /> : <Waiting />;
   const verdict = r && conclusion(e, r, names);
@@ -27,11 +27,12 @@ function Experiment({ id }: { id: string }) {
       <p class="back"><a href="#/tests">Tests</a></p>
       <Answer sub={<span><strong>{e.name}</strong><br />{period(e)}. {verdict?.text}</span>} actions={<Decide experiment={e} verdict={verdict} unanswered={unanswered} />}>{verdict?.answer ?? e.name}</Answer>
       {unused(e, verdict, family) && <p>{family.champion.name} is still the champion, so nobody gets the winner.</p>}
+      {verdict?.winner && verdict.winner.modelId !== e.championModelId && <OtherFamily modelId={verdict.winner.modelId} family={e.family} names={names} />}
       {unanswered && <p><em>{e.family}</em> has no champion: requests to the family get an error and no score.</p>}
       {isOpen(e) && <Stopped experiment={e} />}
       {e.promotion && !e.promotion.promoted ? <p class="quiet">Its winner was not promoted by itself: {e.promotion.reason}</p> : e.autoPromote && (isOpen(e) || e.status === "draft") && <p class="why">{automatic(e, r)}</p>}
-      <Panel title="Variants" note="how often each is accepted, with the range that chance explains" of={results}>{(d) => <Variants results={d} names={names} champion={family?.champion?.modelId} turned={verdict?.turned} />}</Panel>
-      {r && <Days results={r} names={names} turned={verdict?.turned} />}
+      <Panel title="Variants" note="how often each is accepted, with the range that chance explains" of={results}>{(d) => <Variants results={d} names={names} champion={family?.champion?.modelId} />}</Panel>
+      {r && <Days results={r} names={names} />}
     </div>
   );
 }
@@ -41,6 +42,13 @@ function automatic(e: any, results: any): string {
   const from = ends({ ...e, startedAt: results?.countedSince ?? e.startedAt });
   const when = !e.startedAt ? ` after ${plural(e.promoteAfterDays, "day")}` : from > Date.now() ? ` from ${day(from)} on` : "";
   return `While the test runs, a winner becomes the champion by itself${when}. It must be accepted at least 5\u202f% more often than the champion, and pass the other checks of a promotion.`;
+}
+
+/** Why a winner has no button. A deleted one has no name. */
+function OtherFamily({ modelId, family, names }: { modelId: string; family: string; names: Map<string, string> }) {
+  const m = useGet<any>(names.has(modelId) ? `v1/algorithm-models/${modelId}` : null).data;
+  if (!m || m.family === family) return null;
+  return <p><a href={`#/models/${modelId}`}>{m.name}</a> is of the family <em>{m.family}</em>, so it cannot become the champion of <em>{family}</em>. Change its <code>family</code> by the API first, or let your application ask for this model.</p>;
 }
 
 /** The models of a test that give no scores. They may be of several families. */
@@ -69,7 +77,7 @@ function period(e: any): string {
 
 interface Named { results: any; names: Map<string, string> }
 
-function Variants({ results, names, champion: now, turned }: Named & { champion?: string; turned?: boolean }) {
+function Variants({ results, names, champion: now }: Named & { champion?: string }) {
   const counted = results.variants.filter((v: any) => v.samples), trusted = !results.srm.warning && !results.mixedSplits;
   const fewOfChampion = results.variants.some((v: any) => v.variant === "__champion__" && v.insufficientData);
   const valued = results.variants.some((v: any) => v.value), late = results.variants.some((v: any) => v.late);
@@ -90,12 +98,13 @@ function Variants({ results, names, champion: now, turned }: Named & { champion?
               {valued && <td class="n strong">{v.samples ? amount(v.value.mean) : "–"}</td>}
               {valued && <td class="n">{v.value.anytime && [v.value.anytime.lower, v.value.anytime.upper].map((end) => (end > 0 ? "+" : "") + amount(end)).join(" to ")}</td>}
               {late && <td class="n">{v.late && <span>{num(v.late.positives)} <small>with them {pct(v.late.rate)}{v.late.mean !== 0 && `, value ${amount(v.late.mean)}`}</small></span>}</td>}
-              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : v.late?.warning ? "no, late answers could change it" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `${turned ? "over the whole test" : "yes"}, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
+              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : v.late?.warning ? "no, late answers could change it" : v.daysWarning ? "no, some days put it in doubt" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
             </tr>
           );
         })}</tbody>
       </table>
       {!valued && !results.variants.some((v: any) => v.late?.value) && <p class="quiet">If your application ranks offers by value, a variant with fewer yeses may earn more. Send a conversionValue with each yes to compare that.</p>}
+      {withoutValues(results, names) && <p class="quiet">{withoutValues(results, names)}</p>}
       {late && <p class="quiet">Late answers came after the reward window. They are in no other column, and more may still come.</p>}
       {results.variants.some((v: any) => v.excess > 0) && <p class="quiet">Answers are left out where a few customers answer far more often than the others, so that they do not decide the test. The figures by day have all answers.</p>}
       {results.countedSince && <p class="quiet">Counted since {day(results.countedSince)}, when the split was changed.</p>}
@@ -104,13 +113,13 @@ function Variants({ results, names, champion: now, turned }: Named & { champion?
   );
 }
 
-function Days({ results, names, turned }: Named & { turned?: boolean }) {
+function Days({ results, names }: Named) {
   const days: any[] = [...(results.days ?? [])].reverse(); // newest first
   if (days.length < 2) return null;
   const lines = results.variants.map((v: any) => ({
     name: v.variant.startsWith("__") ? variantName(v.variant) : names.get(v.modelId) ?? v.variant, values: days.map((d) => { const of = d.variants.find((x: any) => x.variant === v.variant); return of?.samples ? of.rate : null; }),
   }));
-  return <section><h2>Accepted by day <small>{turned ? "the last days differ by more than chance explains" : "days differ by chance; judge by the whole"}</small></h2><Lines what="accepted by day and variant" labels={days.map((d) => day(d.date))} lines={lines} /></section>;
+  return <section><h2>Accepted by day <small>{results.variants.some((v: any) => v.daysWarning) ? "some days differ by more than chance explains" : "days differ by chance; judge by the whole"}</small></h2><Lines what="accepted by day and variant" labels={days.map((d) => day(d.date))} lines={lines} /></section>;
 }
 
 function Decide({ experiment: e, verdict, unanswered }: { experiment: any; verdict: any; unanswered: boolean }) {

@@ -2,7 +2,7 @@
 // looks, so a verdict does not flicker and may be acted on at any time.
 import { useGet } from "./api";
 import { amount, day, days, list, num, pct, plural, points, signed } from "./format";
-import { liftRange, share, sure, turn } from "./stats";
+import { liftRange, sure } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
 
@@ -23,10 +23,10 @@ export const isOpen = (e: any): boolean => e.status === "active" || e.status ===
 /** Of the tests that have started, the last one. */
 export const latest = (tests: any[]): any => tests.filter((e) => e.startedAt).sort((a, b) => b.startedAt.localeCompare(a.startedAt))[0];
 
-/** A verdict needs the days too. */
+/** The days say when the last answer came. */
 export const resultsOf = (id: string): string => `v1/experiments/${encodeURIComponent(id)}/results?by=day`;
 
-export interface Conclusion { answer: string; text: string; winner?: any; decided: boolean; broken?: boolean; harmful?: boolean; turned?: boolean }
+export interface Conclusion { answer: string; text: string; winner?: any; decided: boolean; broken?: boolean; harmful?: boolean }
 
 export const variantName = (v: string): string => (v === "__champion__" ? "Champion" : v === "__holdout__" ? "Holdout" : v);
 
@@ -54,27 +54,34 @@ export function disagreement(v: any): string {
 export function against(e: any, r: any, modelId: string): string {
   const v = r.variants.find((x: any) => x.modelId === modelId && !x.variant.startsWith("__"));
   if (!v || r.srm.warning || r.mixedSplits) return "";
+  if (v.daysWarning?.rival.variant === v.variant) return `is behind in its ${isOpen(e) ? "" : "last "}test, but some days put that in doubt`;
   if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
   return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
 }
 
-/** What to say instead of a verdict that the last days contradict. Days have all answers: those from before a
- *  change of the split are left out here, and where a few customers gave many, the days say nothing. */
-function contradicted(e: any, r: any, leader: any, other: any, name: (v: any) => string): Conclusion | undefined {
-  if ([leader, other].some((v) => v.excess > v.samples / 20)) return undefined;
-  const counted: any[] = (r.days ?? []).filter((d: any) => !r.countedSince || d.date > r.countedSince.slice(0, 10));
-  const [a, b] = [leader, other].map((v) => counted.map((d) => {
-    const of = d.variants.find((x: any) => x.variant === v.variant);
-    return { responses: of?.samples ?? 0, positives: of?.positives ?? 0, designEffect: v.designEffect };
-  }));
-  const t = turn(a, b);
-  if (!t) return undefined;
-  const since = day(counted[t.days - 1].date);
+/** What to say instead of a verdict that some days put in doubt. */
+function inDoubt(w: any, byDay: any[], name: (variant: string) => string): { answer: string; text: string } {
+  const leader = name(w.leader.variant), rival = name(w.rival.variant), behind = w.reason === "leader_behind";
+  const when = w.from === w.to ? `on ${day(w.from)}` : `from ${day(w.from)} to ${day(w.to)}`;
+  const lasts = !byDay.some((d) => d.date > w.to && d.variants.some((v: any) => v.variant === w.rival.variant && v.positives));
+  const since = lasts ? `since ${day(w.from)}` : when;
+  const found = behind ? `${leader} leads over the whole test, but is behind` : w.rival.rate ? `${rival} had far fewer yeses` : `${rival} ${lasts ? "has had" : "had"} no yes`;
   return {
-    answer: `Not decided: ${t.stopped ? `${name(other)} has had no yes` : `${name(leader)} leads over the whole test, but is behind`} since ${since}`, decided: false, broken: isOpen(e), turned: true,
-    text: `From ${since} on, ${name(leader)} has ${pct(share(t.leader))} of ${plural(t.leader.responses, "answer")}, and ${name(other)} ${pct(share(t.other))} of ${num(t.other.responses)}. Check that both work and that their yeses arrive. Then start a new test.`,
+    answer: `Not decided: ${found} ${since}`,
+    text: `${leader} had ${pct(w.leader.rate)} of ${plural(w.leader.samples, "answer")} ${when}, and ${rival} ${pct(w.rival.rate)} of ${num(w.rival.samples)}.` +
+      (behind ? "" : ` On the other days ${rival} had ${pct(w.rival.otherRate)}, and they show no winner.`) + " Check that both work and that their yeses arrive.",
   };
 }
+
+/** Names the variants whose yeses have no values, although others have some; empty if there are none. */
+export function withoutValues(r: any, names: Map<string, string>): string {
+  const lacking = r.variants.filter((v: any) => v.value?.missing && v.positives && !v.value.mean);
+  const named = lacking.map((v: any) => (v.variant === "__holdout__" ? "the holdout" : names.get(v.modelId) ?? variantName(v.variant)));
+  return named.length ? `No yes of ${list(named)} has a value, so what ${named.length > 1 ? "they earn" : "it earns"} cannot be compared.` : "";
+}
+
+/** Answers may pause for so many days, as from Friday to Monday. */
+const quietDays = 3;
 
 export function conclusion(e: any, r: any, names: Map<string, string>): Conclusion {
   const over = e.status === "completed" || e.status === "archived", stop = over ? "" : ", and you may stop";
@@ -89,21 +96,25 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   const [won, ...also] = challengers.filter((v: any) => agreed(v) > 0).sort((a: any, b: any) => (champion?.value ? b.value.mean - a.value.mean : b.rate - a.rate));
   const lost = challengers.filter((v: any) => agreed(v) < 0);
   const mixed = challengers.filter(disagreement).sort((a: any, b: any) => b.value.mean - a.value.mean);
-  const earned = (vs: any[]): string => (champion?.value ? ` An answer earns ${list(vs.map((v) => amount(v.value.mean)))} against the champion's ${amount(champion.value.mean)}.` : "");
+  const earned = (vs: any[]): string => (vs.some((v) => v.value?.missing) ? ` ${withoutValues(r, names)}` : champion?.value ? ` An answer earns ${list(vs.map((v) => amount(v.value.mean)))} against the champion's ${amount(champion.value.mean)}.` : "");
   const figures = (v: any): string => `${pct(v.rate)} accepted${v.value ? `, earns ${amount(v.value.mean)}` : ""}`;
   const yesesOnly = champion?.value ? "" : " This counts yeses, not what they are worth.";
   const doubted = challengers.filter((v: any) => v.late?.warning);
   const others = (vs: any[]): string => vs.map((v) => ` ${name(v)} ${disagreement(v)}.`).join("") + (lost.length ? ` ${are(lost)} worse than the champion.` : "");
   const allLost = lost.length > 0 && lost.length === challengers.length;
-  const turned = won ? contradicted(e, r, won, champion, name) : allLost && lost.map((v: any) => contradicted(e, r, champion, v, name)).find(Boolean);
-  if (turned) return turned;
+  const turned = challengers.filter((v: any) => v.daysWarning);
   if (won) {
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
       text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.` + earned([won]) +
         (also.length ? ` ${are(also)} better than the champion too (${also.map(figures).join("; ")}); the test does not say which of them is best.` : "") + others(mixed) +
-        (doubted.length ? ` Late answers could change the result of ${list(doubted.map(name))}.` : "") + yesesOnly,
+        (doubted.length ? ` Late answers could change the result of ${list(doubted.map(name))}.` : "") +
+        (turned.length ? ` Some days put the result of ${list(turned.map(name))} in doubt.` : "") + yesesOnly,
     };
+  }
+  if (turned.length) {
+    const w = turned[0].daysWarning, said = inDoubt(w, r.days ?? [], (variant) => name(r.variants.find((v: any) => v.variant === variant)));
+    return { answer: said.answer, text: said.text + (over ? "" : " If this stays, start a new test.") + others(mixed), decided: false, broken: isOpen(e), harmful: lost.length > 0 };
   }
   if (doubted.length) {
     return {
@@ -114,9 +125,9 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (mixed.length) {
     const [v, ...rest] = mixed, shown = direction(v.value.anytime);
     return {
-      answer: `${name(v)} ${disagreement(v)}`, decided: shown !== 0,
+      answer: `${name(v)} ${disagreement(v)}`, decided: shown !== 0, broken: v.value.missing && !over,
       harmful: lost.length > 0 || mixed.some((m: any) => (direction(m.value.anytime) || direction(m.anytime)) < 0),
-      text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? " Decide by what matters to you. The page of a model has “Make champion”." : " Let it run if the value matters to you."),
+      text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? " Decide by what matters to you. The page of a model has “Make champion”." : v.value.missing ? " Send them with all variants, and start a new test." : " Let it run if the value matters to you."),
     };
   }
   if (allLost) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + earned(lost) + yesesOnly, decided: true, winner: champion };
@@ -135,6 +146,8 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (over && early) return { answer: "Ended with too few answers", text: "Each variant needs 100 answers before it can be compared.", decided: false };
   if (over) return { answer: "No difference was shown", text: "The variants differ by no more than chance explains.", decided: false };
   if (e.status === "paused") return { answer: "Paused, and not decided yet", text: "Everybody gets the champion, and nothing counts until the test goes on.", decided: false };
+  const silentSince = r.days?.[0]?.date ?? e.startedAt.slice(0, 10);
+  if (days(silentSince) > quietDays) return { answer: `Not decided: no answer since ${day(silentSince)}`, text: "Waiting does not help. Check that your application asks the family for scores, and that its answers arrive.", decided: false, broken: true };
   if (r.countedSince && days(r.countedSince) < e.promoteAfterDays) return { answer: "Not decided yet", text: "The counts started again when the split was changed. Let it run.", decided: false };
   const end = ends(e), passed = e.startedAt ? days(e.startedAt) + 1 : 0;
   if (Date.now() < end) {

@@ -2,9 +2,11 @@ package engine
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"testing"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/machine"
 )
@@ -15,16 +17,25 @@ func TestDaysHoldBackAPromotion(t *testing.T) {
 	for name, c := range map[string]struct {
 		champion, challenger [4]int
 		want                 string
+		silence              bool
 	}{
-		"better":                        {[4]int{20, 20, 20, 20}, [4]int{40, 40, 40, 40}, "better"},
-		"the champion's yeses get lost": {[4]int{30, 30, 0, 0}, [4]int{30, 30, 30, 30}, "its days put it in doubt"},
-		"they got lost for a while":     {[4]int{30, 0, 0, 30}, [4]int{30, 30, 30, 30}, "its days put it in doubt"},
-		"behind on the last day":        {[4]int{20, 20, 20, 20}, [4]int{50, 50, 50, 5}, "its days put it in doubt"},
+		"better":                        {[4]int{20, 20, 20, 20}, [4]int{40, 40, 40, 40}, "better", false},
+		"the champion's yeses get lost": {[4]int{30, 30, 0, 0}, [4]int{30, 30, 30, 30}, "its days put it in doubt", false},
+		"they got lost for a while":     {[4]int{30, 0, 0, 30}, [4]int{30, 30, 30, 30}, "its days put it in doubt", false},
+		"behind on the last day":        {[4]int{20, 20, 20, 20}, [4]int{50, 50, 50, 5}, "its days put it in doubt", false},
+		"behind on the first day":       {[4]int{70, 20, 20, 20}, [4]int{50, 50, 50, 50}, "its days put it in doubt", false},
+		"which lacks its silence":       {[4]int{70, 20, 20, 20}, [4]int{50, 50, 50, 50}, "better", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, at := fresh(t), now()
 			champion, challenger := n.rivals()
-			more := fmt.Appendf(nil, `{"autoPromote":true,"promoteAfterDays":1,"startedAt":"%s",`, at-5*day)
+			if c.silence {
+				fields := catalogue.ModelFields{LearningConfig: json.RawMessage(`{"reward":{"silence":"negative"}}`)}
+				if _, _, err := n.Registry.UpdateModel(n.ctx, n.w(), champion.ID, fields); err != nil {
+					t.Fatal(err)
+				}
+			}
+			more := fmt.Appendf(nil, `{"autoPromote":true,"promoteAfterDays":1,"startedAt":"%s",`, at-4*day)
 			x := n.experiment(bytes.Replace(definition("e", "active", champion.ID, 50, challenger.ID, 50), []byte("{"), more, 1))
 			var all []machine.OutcomeInput
 			for id, rates := range map[string][4]int{champion.ID: c.champion, challenger.ID: c.challenger} {

@@ -3,7 +3,7 @@ import { h } from "preact";
 import { useGet, useGets } from "./api";
 import { auc, field, modelType, num, pct, plural } from "./format";
 import { Answer, Marked, Panel, Scroll, useRows, type Mark } from "./parts";
-import { actsAsChampion, against, mostResults, resultsOf } from "./verdict";
+import { actsAsChampion, against, isWorse, mostResults, resultsOf } from "./verdict";
 
 export const role = (status: string) => (status === "champion" ? <span class="champion"><i aria-hidden="true">★</i> champion</span> : <span class="quiet">{status}</span>);
 
@@ -19,7 +19,7 @@ export function Models() {
   const monitoring = useGet<any>("v1/monitoring?days=14"), tests = useGet<any[]>("+v1/experiments").data;
   const active = (tests ?? []).filter((e) => e.status === "active").slice(0, mostResults), results = useGets(active.map((e) => resultsOf(e.id)));
   const loss = (m: any): string | undefined => active.map((e, i) => results[i].data && against(e, results[i].data, m.modelId)).find(Boolean);
-  const severity = (m: any): Mark | "" => (m.fault || (stopped(m) && actsAsChampion(m, tests)) ? "critical" : m.severity !== "critical" && loss(m) ? "warning" : m.severity);
+  const severity = (m: any): Mark | "" => (m.fault || (stopped(m) && actsAsChampion(m, tests)) ? "critical" : m.severity !== "critical" && results.some((r) => r.data && isWorse(r.data, m.modelId)) ? "warning" : m.severity);
   // By family, as the API orders them, and the champion first.
   const models: any[] = [...(monitoring.data?.data ?? [])].sort((a, b) => a.family.localeCompare(b.family) || rank.indexOf(a.registryStatus) - rank.indexOf(b.registryStatus));
   const troubled = models.filter(severity).length;
@@ -45,7 +45,7 @@ export function Models() {
                   <td class="wide strong">{same ? <span class="sr">{m.family}</span> : m.family}</td>
                   <th scope="row"><a href={`#/models/${m.modelId}`}>{m.name}</a></th>
                   <td>{stopped(m) && stopped(m) !== m.registryStatus ? <span class="quiet">{m.registryStatus}, {stopped(m)}</span> : role(m.registryStatus)}</td>
-                  <td>{severity(m) ? <Marked as={severity(m) as Mark} /> : <span class="quiet">nothing</span>}{loss(m) && <small> It {loss(m)}.</small>}</td>
+                  <td>{severity(m) ? <Marked as={severity(m) as Mark} /> : !loss(m) && <span class="quiet">nothing</span>}{loss(m) && <small> {loss(m)}</small>}</td>
                   <td class="n">{num(m.responses)}</td>
                   <td class="n strong">{pct(m.rate)}</td>
                   <td class="n wide">{auc(m.auc)}</td>

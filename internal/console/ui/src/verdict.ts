@@ -50,10 +50,19 @@ export function disagreement(v: any): string {
   return !value ? `${accepted}; what it earns is not decided` : rate ? `${earns}, but ${accepted}` : `${earns}; its rate is not decided`;
 }
 
+/** The result of a challenger, unless the test cannot be trusted. */
+const resultOf = (r: any, modelId: string): any =>
+  !r.srm.warning && !r.mixedSplits && r.variants.find((x: any) => x.modelId === modelId && !x.variant.startsWith("__"));
+
+export function isWorse(r: any, modelId: string): boolean {
+  const v = resultOf(r, modelId);
+  return !!v && agreed(v) < 0;
+}
+
 /** What a test shows against one of its challengers, as the end of a sentence; empty if nothing. */
 export function against(e: any, r: any, modelId: string): string {
-  const v = r.variants.find((x: any) => x.modelId === modelId && !x.variant.startsWith("__"));
-  if (!v || r.srm.warning || r.mixedSplits) return "";
+  const v = resultOf(r, modelId);
+  if (!v) return "";
   if (v.daysWarning?.rival.variant === v.variant) return `is behind in its ${isOpen(e) ? "" : "last "}test, but some days put that in doubt`;
   if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
   return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";

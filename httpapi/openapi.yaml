@@ -5637,7 +5637,7 @@ components:
       type: object
       description: how the model learns from decisions
       properties:
-        window: {type: [string, "null"], default: 1h, description: "how long outcomes may follow a decision, 1s to 168h; in an active experiment the longest of its models applies"}
+        window: {type: [string, "null"], description: "how long outcomes may follow a decision, 1s to 168h; in an active experiment the longest of its models applies. Default: 1h"}
         silence: {type: [string, "null"], enum: [negative, ignore, null], description: "negative: a decision without a labelled outcome at the end of its window is learned as a negative; the bandits count it as one before, as soon as successes usually come, until an outcome takes its place. It is a negative of one of the offers that had an impression, else of the first. Default: negative for contextual_bandit, ignore for all others"}
     LearningConfig:
       type: object
@@ -5648,11 +5648,11 @@ components:
         filter: {$ref: "#/components/schemas/LearningFilter"}
         reward: {$ref: "#/components/schemas/LearningReward"}
         learnMode: {type: string, enum: ["", manual, none, continuous, scheduled], description: "scheduled: the leader trains the model again by learnSchedule; continuous: it trains a contextual_bandit after each batch of 100 or more successes in a row, at most once an hour; the others say that training is asked for"}
-        adaptive: {type: string, enum: ["off", ladder, blend], default: "off", description: "ladder: an offer's observed rate replaces the score as evidence comes; blend: the score is corrected by it. A new model's evidence starts from the recorded outcomes; where adaptive is switched on later, from the outcomes since, unless the model learns from every outcome"}
-        maxEvidenceRows: {type: integer, format: int64, minimum: 1, maximum: 1000000, default: 10000, description: "offers, categories and channels that are counted one by one, each"}
-        smoothingWeight: {type: number, format: double, minimum: 0.001, maximum: 1000000, default: 10, description: outcomes that a prior counts for}
+        adaptive: {type: string, enum: ["off", ladder, blend], description: "off, the default: no change of the score; ladder: an offer's observed rate replaces the score as evidence comes; blend: the score is corrected by it. A new model's evidence starts from the recorded outcomes; where adaptive is switched on later, from the outcomes since, unless the model learns from every outcome"}
+        maxEvidenceRows: {type: integer, format: int64, minimum: 1, maximum: 1000000, description: "offers, categories and channels that are counted one by one, each. Default: 10000"}
+        smoothingWeight: {type: number, format: double, minimum: 0.001, maximum: 1000000, description: "outcomes that a prior counts for. Default: 10"}
         evidenceHalfLifeDays: {type: [number, "null"], format: double, minimum: 0, maximum: 36500, description: "in which evidence loses half its weight; null or 0: never"}
-        learnSchedule: {type: [string, "null"], default: "@daily", description: "minute, hour, day of month, month, day of week, in UTC, such as 0 3 * * *; or @hourly, @daily, @weekly, @monthly, @yearly, @every 90m (a minute at least). Counted from the last training or change of the model"}
+        learnSchedule: {type: [string, "null"], description: "minute, hour, day of month, month, day of week, in UTC, such as 0 3 * * *; or @hourly, @daily, @weekly, @monthly, @yearly, @every 90m (a minute at least). Counted from the last training or change of the model. Refused without a learnMode. Default: @daily"}
     FreeObject: {type: object, maxProperties: 100, additionalProperties: true}
     AnyObject: {type: object, description: members by name, additionalProperties: true}
     ModelConfig:

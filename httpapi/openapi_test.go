@@ -366,9 +366,7 @@ func checkPartial(t *testing.T, path string, properties, schemas map[string]any)
 	t.Helper()
 	for name, property := range properties {
 		schema := property.(map[string]any)
-		if schema["default"] != nil {
-			t.Errorf("%s/%s: the body of a change has no defaults", path, name)
-		}
+		checkNoDefault(t, path+"/"+name, schema, schemas)
 		if ref, ok := schema["$ref"].(string); ok {
 			schema = schemas[strings.TrimPrefix(ref, "#/components/schemas/")].(map[string]any)
 		}
@@ -379,5 +377,28 @@ func checkPartial(t *testing.T, path string, properties, schemas map[string]any)
 		case several && !slices.Contains(kinds, "array") && !slices.Contains(kinds, "object") && name != "startedAt": // of a new experiment alone
 			t.Errorf("%s/%s: a text or a number in the body of a change must not permit null", path, name)
 		}
+	}
+}
+
+// checkNoDefault looks into the objects of a change too. A default there is sent with any
+// other member, and a learnSchedule without a learnMode is refused.
+func checkNoDefault(t *testing.T, path string, schema, schemas map[string]any) {
+	t.Helper()
+	if schema["default"] != nil {
+		t.Errorf("%s: the body of a change has no defaults", path)
+	}
+	if ref, ok := schema["$ref"].(string); ok {
+		checkNoDefault(t, path, schemas[strings.TrimPrefix(ref, "#/components/schemas/")].(map[string]any), schemas)
+	}
+	if items, ok := schema["items"].(map[string]any); ok {
+		checkNoDefault(t, path, items, schemas)
+	}
+	choices, _ := schema["oneOf"].([]any)
+	for _, choice := range choices {
+		checkNoDefault(t, path, choice.(map[string]any), schemas)
+	}
+	properties, _ := schema["properties"].(map[string]any)
+	for name, property := range properties {
+		checkNoDefault(t, path+"/"+name, property.(map[string]any), schemas)
 	}
 }

@@ -253,6 +253,9 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 	if n := len(r.Variants) - len(rows); n > 0 {
 		fmt.Fprintf(w, "and %d more\n", n)
 	}
+	if v := r.Variants; len(v) > 0 && v[0].Mean != nil && v[0].Weight > 0 && v[0].Conversions == 0 {
+		fmt.Fprintf(w, "variant %d leads WITHOUT A REWARD, so it is not shown to be better: let the optimization run before you complete it\n", v[0].Number)
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.Importance)) {
 		fmt.Fprintf(w, "\nimportance   %s %.4f", name, r.Importance[name])
 	}

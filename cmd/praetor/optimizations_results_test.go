@@ -18,3 +18,23 @@ func TestResultsOfAnOptimizationNameItsReward(t *testing.T) {
 		}
 	}
 }
+
+// Where rewards are rare, a variant can lead because little is known of it.
+func TestResultsWarnOfALeaderWithoutARewardOfItsOwn(t *testing.T) {
+	check := func(name string, leader api.VariantFigures, want bool) {
+		t.Helper()
+		leader.Number, leader.Variant = 3, []byte(`{"h":"c"}`)
+		other := api.VariantFigures{Number: 2, Variant: []byte(`{"h":"b"}`), Exposures: 5893, Conversions: 27, Weight: 0.9 * leader.Weight}
+		var out strings.Builder
+		err := printOptimizationResults(&out, &api.Optimization{}, &api.OptimizationResults{Variants: []api.VariantFigures{other, leader}})
+		if got := strings.Contains(out.String(), "variant 3 leads WITHOUT A REWARD"); err != nil || got != want {
+			t.Errorf("%s: got %q, %v, want a warning: %v", name, out.String(), err, want)
+		}
+	}
+	rate := 0.007
+	trained := api.VariantFigures{Exposures: 138, Weight: 0.52, Mean: &rate, Lower: &rate, Upper: &rate}
+	check("no reward", trained, true)
+	trained.Conversions = 1
+	check("a reward", trained, false)
+	check("not trained", api.VariantFigures{Exposures: 138, Weight: 0.5}, false)
+}

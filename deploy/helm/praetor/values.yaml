@@ -25,7 +25,8 @@ nodeTLS:
 settings: {}
 
 backup:
-  # A directory that you mount, or s3://BUCKET/PREFIX; empty: none. settings has AWS_REGION, and AWS_ENDPOINT_URL where it is not Amazon's.
+  # s3://BUCKET/PREFIX; empty: none. The chart mounts no volume for a directory.
+  # settings has AWS_REGION, and AWS_ENDPOINT_URL where it is not Amazon's.
   to: ""
   # A secret with a file named credentials, as Amazon's tools have it. Empty: the service account's role.
   secretName: ""

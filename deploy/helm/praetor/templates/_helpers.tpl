@@ -18,6 +18,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{ .Values.secrets.existingSecret | default (include "praetor.name" .) }}
 {{- end }}
 
+{{/* A value as text. Helm reads numbers as floats, and would print 50000000 as 5e+07. */}}
+{{- define "praetor.text" -}}
+{{ if kindIs "float64" . }}{{ toJson . }}{{ else if not (kindIs "invalid" .) }}{{ . }}{{ end }}
+{{- end }}
+
 {{/* The name under which a pod is reached; it stays when the pod gets another address. */}}
 {{- define "praetor.host" -}}
 {{ .pod }}.{{ include "praetor.name" .root }}-nodes.{{ .root.Release.Namespace }}.svc
@@ -28,9 +33,12 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- $ := .root }}
 {{- $name := include "praetor.name" $ }}
 {{- $founders := list }}
+{{- $addresses := list }}
 {{- range $i := until (int $.Values.voters) }}
 {{- $pod := printf "%s-%d" $name $i }}
-{{- $founders = append $founders (printf "%s=%s:7080" $pod (include "praetor.host" (dict "root" $ "pod" $pod))) }}
+{{- $address := printf "%s:7080" (include "praetor.host" (dict "root" $ "pod" $pod)) }}
+{{- $addresses = append $addresses $address }}
+{{- $founders = append $founders (printf "%s=%s" $pod $address) }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -82,7 +90,7 @@ spec:
               app.kubernetes.io/component: {{ .component }}
       containers:
         - name: praetor
-          image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
+          image: "{{ $.Values.image.repository }}:{{ include "praetor.text" ($.Values.image.tag | default $.Chart.AppVersion) }}"
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           ports:
@@ -107,7 +115,7 @@ spec:
             {{- if eq .component "voter" }}
             - {name: PRAETOR_PEERS, value: {{ join "," $founders | quote }}}
             {{- else }}
-            - {name: PRAETOR_JOIN, value: {{ printf "%s-0.%s-nodes.%s.svc:7080" $name $name $.Release.Namespace | quote }}}
+            - {name: PRAETOR_JOIN, value: {{ join "," $addresses | quote }}}
             - {name: PRAETOR_JOIN_NONVOTER, value: "true"}
             {{- end }}
             {{- if $.Values.nodeTLS.secretName }}
@@ -132,7 +140,7 @@ spec:
             - {name: AWS_SHARED_CREDENTIALS_FILE, value: /backup/credentials}
             {{- end }}
             {{- range $k, $v := $.Values.settings }}
-            - {name: {{ $k }}, value: {{ $v | quote }}}
+            - {name: {{ $k }}, value: {{ include "praetor.text" $v | quote }}}
             {{- end }}
           # It answers from the first moment, while a large node restores.
           livenessProbe: {httpGet: {path: /healthz, port: http}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}

@@ -150,11 +150,11 @@ func (b *backups) list(ctx context.Context, cluster string) (own []backup, forei
 
 // make writes a backup and reads it again; a damaged one does not stay.
 func (b *backups) make(ctx context.Context, a *App, cluster string) (made backup, err error) {
+	made.made = time.Now().UTC() // before the snapshot: it has all that was acknowledged by then
 	from, err := a.engine.Backup(ctx)
 	if err != nil {
 		return made, err
 	}
-	made.made = time.Now().UTC()
 	made.Name, made.Size = backupPrefix+made.made.Format(backupTime)+"-"+cluster+BackupSuffix, from.Size
 	err = b.store.Put(ctx, made.Name, from, from.Size)
 	if err = errors.Join(err, from.Close()); err != nil {

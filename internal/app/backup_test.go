@@ -1,9 +1,11 @@
 package app
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -155,5 +157,33 @@ func TestABackupFromAWrongClockStopsNoOthers(t *testing.T) {
 		if got, want := b.newest.Load(), there[1].made.Unix(); got != want {
 			t.Errorf("the metric has the time %d, want %d", got, want)
 		}
+	}
+}
+
+// firstWait is a context that notes when somebody first waits with it.
+type firstWait struct {
+	context.Context
+	at func() time.Time
+}
+
+func (c firstWait) Done() <-chan struct{} {
+	c.at()
+	return c.Context.Done()
+}
+
+// After a restore people send again what came after the time in the name. So that time is
+// before the snapshot.
+func TestABackupIsNamedBeforeItIsTaken(t *testing.T) {
+	config := defaults(t)
+	a := start(t, config)
+	config.BackupDir = t.TempDir()
+	b, err := newBackups(&config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx := firstWait{t.Context(), sync.OnceValue(time.Now)}
+	made, err := b.make(ctx, a, "cluster")
+	if err != nil || made.made.After(ctx.at()) {
+		t.Errorf("got %v, %v, want a time before %v, when it waited for the snapshot", made.made, err, ctx.at())
 	}
 }

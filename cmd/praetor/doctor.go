@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/internal/doctor"
@@ -26,7 +27,7 @@ func (c *doctorCommand) Run(ctx context.Context, env *environment) error {
 	defer done()
 	figures := engine
 	if c.MetricsURL != "" {
-		if figures, err = client.New(client.DefaultConfig(c.MetricsURL, "")); err != nil {
+		if figures, err = client.New(client.DefaultConfig(strings.TrimSuffix(c.MetricsURL, "/metrics"), "")); err != nil {
 			return err
 		}
 		defer figures.Close()

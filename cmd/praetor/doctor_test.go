@@ -23,3 +23,15 @@ func TestDoctor(t *testing.T) {
 		}
 	}
 }
+
+// --metrics-url may be the whole address, as Prometheus shows it.
+func TestDoctorTakesTheAddressOfTheMetrics(t *testing.T) {
+	clearEnvironment(t)
+	f := newFake(t)
+	t.Setenv("PRAETOR_URL", f.URL)
+	var out, errs bytes.Buffer
+	run(context.Background(), []string{"doctor", "--metrics-url", f.URL + "/metrics"}, &environment{out: &out, err: &errs})
+	if !strings.Contains(out.String(), "no leader is known") {
+		t.Errorf("got %s%s, want the findings of the node", &out, &errs)
+	}
+}

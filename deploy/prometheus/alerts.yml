@@ -11,6 +11,25 @@ groups:
           summary: "Node {{ $labels.instance }} does not answer"
           runbook: docs/runbook.md#praetornodedown
 
+      # A pod without an address is no target, so its up is not 0 but missing.
+      - alert: PraetorVoterMissing
+        expr: |
+          max by (job) (praetor_members{role="voter"})
+            - count by (job) (up{job="praetor"} unless praetor_nonvoter == 1) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus has no target for {{ $value | printf \"%.0f\" }} of the voters"
+          runbook: docs/runbook.md#praetorvotermissing
+
+      - alert: PraetorAllNodesDown
+        expr: absent(up{job="praetor"} == 1)
+        for: 1m
+        labels: {severity: critical, job: praetor}
+        annotations:
+          summary: "No node answers: there may be no scores"
+          runbook: docs/runbook.md#praetorallnodesdown
+
       - alert: PraetorNoLeader
         expr: max by (job) (praetor_leader_known) == 0
         for: 1m

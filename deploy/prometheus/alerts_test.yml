@@ -160,3 +160,55 @@ tests:
             exp_annotations:
               summary: 1 webhooks were disabled after failures, and get no events
               runbook: docs/runbook.md#praetorwebhookdisabled
+
+  - name: a voter that is no target any more, as a pod that cannot be scheduled; a replica does not hide it
+    interval: 1m
+    input_series:
+      - series: 'praetor_members{job="praetor", instance="n1", role="voter"}'
+        values: '3x60'
+      - series: 'up{job="praetor", instance="n1"}'
+        values: '1x60'
+      - series: 'up{job="praetor", instance="n2"}'
+        values: '1x60'
+      - series: 'up{job="praetor", instance="n3"}'
+        values: '1x9 stale _x9 1x9 0x9 stale'
+      - series: 'up{job="praetor", instance="r1"}'
+        values: '1x24 stale'
+      - series: 'praetor_nonvoter{job="praetor", instance="r1"}'
+        values: '1x24 stale'
+    alert_rule_test:
+      - eval_time: 12m # a pod that is replaced
+        alertname: PraetorVoterMissing
+      - eval_time: 18m
+        alertname: PraetorVoterMissing
+        exp_alerts: &voter
+          - exp_labels: {severity: warning, job: praetor}
+            exp_annotations:
+              summary: "Prometheus has no target for 1 of the voters"
+              runbook: docs/runbook.md#praetorvotermissing
+      - eval_time: 38m # the replica was scaled away, and a target that is down has its own alert
+        alertname: PraetorVoterMissing
+      - eval_time: 50m
+        alertname: PraetorVoterMissing
+        exp_alerts: *voter
+
+  - name: no node answers, and then none is a target
+    interval: 1m
+    input_series:
+      - series: 'up{job="praetor", instance="n1"}'
+        values: '1x9 0x9 stale'
+      - series: 'up{job="praetor", instance="n2"}'
+        values: '0x19 stale'
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: PraetorAllNodesDown
+      - eval_time: 15m
+        alertname: PraetorAllNodesDown
+        exp_alerts: &all
+          - exp_labels: {severity: critical, job: praetor}
+            exp_annotations:
+              summary: "No node answers: there may be no scores"
+              runbook: docs/runbook.md#praetorallnodesdown
+      - eval_time: 40m
+        alertname: PraetorAllNodesDown
+        exp_alerts: *all

@@ -21,6 +21,7 @@ type collector struct {
 	writes  *prometheus.Desc
 	commits *prometheus.Desc
 	members *prometheus.Desc
+	replica *prometheus.Desc
 	scores  *prometheus.Desc
 	runs    *prometheus.Desc
 	seconds *prometheus.Desc
@@ -90,6 +91,7 @@ func newCollector(e *engine.Engine) *collector {
 		writes:  describe("log_write_seconds", "Appends to this node's log, each with its fsync."),
 		commits: describe("commit_seconds", "Log entries that this node proposed, until their effects were visible here."),
 		members: describe("members", "Members of the cluster, as this node knows them, by whether they vote.", "role"),
+		replica: describe("nonvoter", "1 while this node is a member without a vote."),
 		scores:  describe("scores_total", "Scores and rankings that this node answered, by type of model; a row of a batch is a score.", "type", "kind"),
 		runs:    describe("task_runs_total", "Runs of what this node does at an interval: alerts, scheduled trainings and others.", "task"),
 		seconds: describe("task_seconds_total", "Time that these runs took, in seconds.", "task"),
@@ -112,6 +114,7 @@ func (c *collector) Describe(ch chan<- *prometheus.Desc) {
 	ch <- c.writes
 	ch <- c.commits
 	ch <- c.members
+	ch <- c.replica
 	ch <- c.scores
 	ch <- c.runs
 	ch <- c.seconds
@@ -129,12 +132,15 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	}
 	ch <- histogram(c.writes, s.Node.LogWrites.Count, s.Node.LogWrites.Sum, s.Node.LogWrites.Within)
 	ch <- histogram(c.commits, s.Node.Commits.Count, s.Node.Commits.Sum, s.Node.Commits.Within)
-	voters := 0
+	voters, nonvoter := 0, 0.0
 	for _, m := range s.Node.Members {
 		if m.Voter {
 			voters++
+		} else if m.ID == s.Node.NodeID {
+			nonvoter = 1
 		}
 	}
+	ch <- prometheus.MustNewConstMetric(c.replica, prometheus.GaugeValue, nonvoter)
 	ch <- prometheus.MustNewConstMetric(c.members, prometheus.GaugeValue, float64(voters), "voter")
 	ch <- prometheus.MustNewConstMetric(c.members, prometheus.GaugeValue, float64(len(s.Node.Members)-voters), "replica")
 	for _, t := range s.Tasks {

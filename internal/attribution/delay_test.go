@@ -72,3 +72,46 @@ func TestYoungExposuresAreLearnedAtTheirRates(t *testing.T) {
 		}
 	}
 }
+
+// A sender writes its local time as UTC. Equal variants have a rate of 0.1. One of them is ahead by
+// 1.645 standard errors, which is a prob_best of 0.95, in a tenth of the runs.
+func TestTimestampsAheadMakeNoWinner(t *testing.T) {
+	const runs, exposures, minute, hour = 100, 1000, 60_000, hourMillis
+	rng := rand.New(rand.NewPCG(3, 2))
+	for _, c := range []struct {
+		name        string
+		ahead       [2]int64 // by variant
+		over, delay int64
+	}{
+		{"two hours ahead", [2]int64{2 * hour, 2 * hour}, 4 * hour, minute},
+		{"all in the future", [2]int64{8 * hour, 8 * hour}, 4 * hour, minute},
+		{"one variant is ahead", [2]int64{0, 2 * hour}, 4 * hour, minute},
+		{"slow rewards", [2]int64{2 * hour, 2 * hour}, 24 * hour, 2 * hour},
+	} {
+		rate, sure := 0.0, 0
+		for range runs {
+			tracker := NewTracker(Rules{Window: 24 * hour})
+			for i := range exposures {
+				visitor, at, ahead := fmt.Sprint(i), 1+rng.Int64N(c.over), c.ahead[i%2]
+				tracker.Expose(visitor, Exposure{At: at + ahead, Variant: uint16(i % 2)}, 0)
+				if at += int64(rng.ExpFloat64() * float64(c.delay)); rng.Float64() < 0.1 && at <= c.over {
+					tracker.Reward(visitor, Reward{At: at + ahead}, 0)
+				}
+			}
+			table := tracker.Table(c.over)
+			if got := table.Immature(); got != exposures {
+				t.Fatalf("%s: %d exposures are immature, want all", c.name, got)
+			}
+			o := table.Weighted()
+			a, b := o[0].Sum/o[0].Trials(), o[1].Sum/o[1].Trials()
+			rate += (a + b) / 2 / runs
+			if math.Abs(a-b) > 1.645*math.Sqrt(a*(1-a)/o[0].Trials()+b*(1-b)/o[1].Trials()) {
+				sure++
+			}
+		}
+		t.Logf("%s: rate %.3f, %d of %d are sure", c.name, rate, sure, runs)
+		if math.Abs(rate-0.1) > 0.007 || sure > 18 {
+			t.Errorf("%s: rate %.3f and %d are sure, want 0.1 and about 10", c.name, rate, sure)
+		}
+	}
+}

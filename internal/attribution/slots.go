@@ -15,6 +15,10 @@ const (
 	maxTimed = 500_000
 	// mature is the age of exposures whose window is over.
 	mature = delayBins
+	// ahead is the age of exposures whose time is more than maxSkew in the future. Their sender's
+	// clock or time zone is wrong, so their age is not known, and they have rewards already.
+	ahead   = mature + 1
+	maxSkew = 60 * 1000 // milliseconds
 	// undated is the slot of forgotten exposures whose day is not known.
 	undated = math.MinInt64
 )
@@ -22,7 +26,7 @@ const (
 // moment is when an exposure was shown, as seen from a table's time.
 type moment struct {
 	slot int64 // the start of the time within which variants are compared
-	age  uint8 // its bin, or mature
+	age  uint8 // its bin, mature or ahead
 }
 
 // momentOf has the hours of today and yesterday as slots, and days before. A period begins a slot.
@@ -34,7 +38,9 @@ func (t *Table) momentOf(at int64) moment {
 	if i := t.strata.periods.index(at); i >= 0 {
 		m.slot = max(m.slot, t.strata.periods[i].From)
 	}
-	if t.now-at < t.rules.Window {
+	if at-t.now > maxSkew {
+		m.age = ahead
+	} else if t.now-at < t.rules.Window {
 		m.age = uint8(binOf(t.now - at))
 	}
 	return m

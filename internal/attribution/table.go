@@ -163,18 +163,22 @@ func (t *Table) survey(j *Journey) {
 // have by now. Where rewards are uploaded, those before the last upload have all, later ones none.
 func (t *Table) shares() func(moment) float64 {
 	var ages [delayBins]uint64
+	var aged uint64
 	for p, n := range t.young {
-		ages[p.age] += n
+		if p.age != ahead {
+			ages[p.age] += n
+			aged += n
+		}
 	}
 	delays, exposures := &t.delays, t.Exposures()
 	if t.rules.First {
 		delays, exposures = &t.recent.rewards, t.recent.exposures
 	}
-	share := curve(delays, &ages, exposures-t.Immature(), t.rules.Window)
-	uploaded, upload := t.waits.uploaded(), t.momentOf(t.waits.latest)
+	share := curve(delays, &ages, exposures-aged, t.rules.Window)
+	uploaded, upload := t.waits.uploaded(), t.momentOf(min(t.waits.latest, t.now+maxSkew))
 	return func(m moment) float64 {
 		switch {
-		case m.age == mature:
+		case m.age == mature, m.age == ahead:
 			return 1
 		case !uploaded:
 			return share[m.age]

@@ -56,7 +56,7 @@ func (s *Server) preflight(ctx *fasthttp.RequestCtx) bool {
 func (s *Server) pageReward(rq *request) error {
 	token, value := "", 1.0
 	if err := rq.form(fields{
-		"token": set(&token, ownText[string](&rq.decoder, 1, 4*maxName)),
+		"token": set(&token, ownText[string](&rq.decoder, 1, optimizations.MaxTokenLength)),
 		"value": rq.unlessNull(set(&value, rq.float)),
 	}, "token"); err != nil {
 		return err

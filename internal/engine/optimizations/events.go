@@ -26,7 +26,7 @@ type IngestEvent struct {
 	Context        map[string]factorial.Value
 	RewardName     string // of a reward
 	Value          float64
-	At             decision.Time // 0: now
+	At             decision.Time // 0: when it enters the log
 	IdempotencyKey string
 	Err            error // what was wrong with it already
 }
@@ -129,11 +129,9 @@ func errForeign(id string) error {
 func (s *Optimizations) eventOf(ctx context.Context, tenant string, reward bool, in *IngestEvent, now decision.Time) (optimization.Event, error) {
 	var p decision.Problems
 	p.Length("anonymous_id", in.AnonymousID, 1, core.MaxIDLength)
-	at := in.At
-	if at == 0 {
-		at = now
-	}
-	if at < 0 {
+	// An event without a time gets that of the log, as a serve does. By this node's clock a
+	// reward could be before the exposure that it follows, and would count for nothing.
+	if at := in.At; at < 0 {
 		p.Addf("timestamp", "must be after 1970, got %s", at)
 	} else if at > now+core.MaxClockAhead {
 		p.Addf("timestamp", "must be at most 24 hours in the future, got %s", at)
@@ -158,17 +156,17 @@ func (s *Optimizations) eventOf(ctx context.Context, tenant string, reward bool,
 		event.Sequence = rt.Record().Sequence
 	}
 	if reward {
-		return event, rewardOf(&event, rt, in, at)
+		return event, rewardOf(&event, rt, in)
 	}
-	return event, exposureOf(&event, rt, in, at)
+	return event, exposureOf(&event, rt, in, now)
 }
 
-func rewardOf(event *optimization.Event, rt *machine.Optimization, in *IngestEvent, at decision.Time) error {
+func rewardOf(event *optimization.Event, rt *machine.Optimization, in *IngestEvent) error {
 	amount, err := attribution.AmountOf(in.Value)
 	if err != nil {
 		return decision.Invalid("value", "must be a number of at most %g in magnitude, got %v", float64(attribution.MaxValue), in.Value)
 	}
-	event.Reward = attribution.Reward{At: int64(at), Key: attribution.KeyOf(in.IdempotencyKey), Value: amount}
+	event.Reward = attribution.Reward{At: int64(in.At), Key: attribution.KeyOf(in.IdempotencyKey), Value: amount}
 	if rt == nil {
 		event.Name = in.RewardName
 		return nil
@@ -180,18 +178,15 @@ func rewardOf(event *optimization.Event, rt *machine.Optimization, in *IngestEve
 }
 
 // exposureOf is an exposure that binds its visitor as one that was served here does.
-func exposureOf(event *optimization.Event, rt *machine.Optimization, in *IngestEvent, at decision.Time) error {
+func exposureOf(event *optimization.Event, rt *machine.Optimization, in *IngestEvent, now decision.Time) error {
 	space := rt.Plan.Space
 	variant, err := space.VariantOf(in.Variant, "variant")
 	if err != nil {
 		return err
 	}
 	d := rt.Record()
-	x := attribution.Exposure{At: int64(at), Key: attribution.KeyOf(in.IdempotencyKey), Cell: space.CellOf(in.Context), Variant: uint16(variant)}
-	held := d.HoldoutPercentage
-	if at != 0 {
-		held = d.Periods.Percent(x.At, held)
-	}
+	x := attribution.Exposure{At: int64(in.At), Key: attribution.KeyOf(in.IdempotencyKey), Cell: space.CellOf(in.Context), Variant: uint16(variant)}
+	held := d.Periods.Percent(int64(cmp.Or(in.At, now)), d.HoldoutPercentage)
 	x.Holdout = variant == factorial.Baseline && factorial.HeldOut(d.ID, in.AnonymousID, held)
 	event.Exposure = x
 	p := rt.Actor.Published()

@@ -8,9 +8,11 @@ import (
 	"encoding/hex"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/optimization"
 )
@@ -42,6 +44,8 @@ func (s *Optimizations) PublicOrigin(id, origin string) bool {
 const (
 	tokenTime = 8
 	tokenMAC  = 16
+	// MaxTokenLength is that of the token of the longest visitor, in characters.
+	MaxTokenLength = (4*(tokenTime+tokenMAC+utf8.UTFMax*core.MaxIDLength) + 2) / 3
 )
 
 // AppendRewardToken appends what permits a page to send one reward of a visitor who was

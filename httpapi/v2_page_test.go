@@ -1,0 +1,53 @@
+package httpapi
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+// conversions returns the sum of the rewards that were credited in an optimization.
+func (a *realServer) conversions(id string) (sum float64) {
+	a.t.Helper()
+	var results struct {
+		Variants []struct{ Conversions float64 }
+	}
+	a.must(200, get, "/api/v2/optimizations/"+id+"/results", a.editor, "").into(a.t, &results)
+	for _, v := range results.Variants {
+		sum += v.Conversions
+	}
+	return sum
+}
+
+// rewardedByToken serves a visitor and sends the reward, both without a key.
+func (a *realServer) rewardedByToken(id, visitor string) {
+	a.t.Helper()
+	var served struct {
+		Token string `json:"reward_token"`
+	}
+	a.must(200, post, "/api/v2/optimizations/"+id+"/serve", "", fmt.Sprintf(`{"anonymous_id":%q}`, visitor)).into(a.t, &served)
+	a.must(200, post, "/api/v2/optimizations/"+id+"/reward", "", fmt.Sprintf(`{"token":%q}`, served.Token))
+}
+
+// Clocks that are less than a minute apart agree, so no node corrects them.
+func TestARewardFollowsItsExposureWhateverTheClocksSay(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	a.must(200, patch, "/api/v2/optimizations/"+o.ID, a.editor, `{"public_serve":true}`)
+	a.ingested("exposures", []string{fmt.Sprintf(`{"anonymous_id":"ingested","optimization_id":%q,"variant":{"headline":"long","badge":true}}`, o.ID)})
+	a.Server.now = func() time.Time { return time.Now().Add(-50 * time.Second) }
+	a.rewardedByToken(o.ID, "page")
+	a.serves(o.ID, a.editor, "served", "")
+	a.ingested("rewards", []string{`{"anonymous_id":"served","name":"signup"}`, `{"anonymous_id":"ingested","name":"signup"}`})
+	if got := a.conversions(o.ID); got != 3 {
+		t.Errorf("%v rewards were credited, want 3", got)
+	}
+}
+
+func TestTheLongestVisitorCanSendItsToken(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	a.must(200, patch, "/api/v2/optimizations/"+o.ID, a.editor, `{"public_serve":true}`)
+	a.rewardedByToken(o.ID, strings.Repeat("😀", maxName))
+}

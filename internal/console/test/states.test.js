@@ -477,3 +477,38 @@ state("a training shows how far it is, and an endpoint has nothing to reset", as
   const endpoint = await api("POST", "v1/algorithm-models", { key: "e", name: "E", modelType: "external_endpoint", config: { endpoint: "https://example.com" } });
   assert.doesNotMatch(await says(`models/${endpoint.id}`, /external endpoint/), /Reset learning/);
 });
+
+/** Four days of two equal offers: 40 % say yes in the app, 4 % to a mail. */
+async function twoChannels(api, arrives) {
+  const now = Date.now();
+  for (const ago of [2, 3, 4, 5]) {
+    const outcomes = await times(400, (i) => ({
+      customerId: `c${ago}-${i}`, offerId: ["gold", "basic"][i % 2], channelId: i < 200 ? "app" : "mail", outcome: i % 200 < (i < 200 ? 80 : 8) ? "accept" : "dismiss", timestamp: new Date(now - ago * 86400e3).toISOString(),
+    }));
+    await api("POST", "v1/respond/bulk", { outcomes: outcomes.filter((o) => arrives(ago, o)) });
+  }
+}
+
+state("offers do not fall because a channel is silent, and the last answer has its day", async ({ api, says }) => {
+  await twoChannels(api, (ago, o) => ago > 3 || o.channelId === "mail");
+  const text = await says("today", /before it was 22\.0\s%[:.] \S/);
+  assert.match(text, /The last answer is of \d+ \w+\./);
+  assert.match(text, /The mix of channels explains most of that: app had 50\.0\s% of the answers, and none since\./);
+  assert.doesNotMatch(text, /fell from/);
+});
+
+state("the warning of a training stays on the model's page, and a failed one names what it trained", async ({ page, api, says }) => {
+  const [rare, empty] = await times(2, (i) => api("POST", "v1/algorithm-models", { key: `m${i}`, name: ["Rare", "Empty"][i], modelType: "bayesian" }));
+  await api("POST", "v1/respond/bulk", { outcomes: await times(400, (i) => ({ customerId: `c${i}`, modelId: rare.id, offerId: "gold", attributes: { region: `r${i % 3}` }, outcome: i % 20 ? "dismiss" : "accept" })) });
+  await api("POST", `v1/algorithm-models/${rare.id}/train`);
+  assert.match(await says(`models/${rare.id}`, /of 400 answers were a yes/), /Rare has a warning from its training[^]*set config\.smoothing/);
+
+  const signup = await api("POST", "v2/optimizations", { name: "Signup", model_type: "mab", training_data_config: {
+    design_factors: [{ name: "badge", dtype: "bool", levels: [false, true] }], context_factors: [], reward: { name: "signup", type: "bool" }, attribution: { type: "last_touch", conversion_window_hours: 24 },
+  } });
+  for (const path of [`v1/algorithm-models/${empty.id}`, `v2/models/${signup.model_id}`]) await assert.rejects(api("POST", `${path}/train`));
+  await says("today", /Needs you 2/);
+  for (const [name, href] of [["Empty", `#/models/${empty.id}`], ["Signup", `#/tests/${signup.id}`]]) {
+    assert.match(await page.locator(`.needs li:has(a[href="${href}"])`).allInnerTexts().then(String), new RegExp(`The training of ${name} failed`));
+  }
+});

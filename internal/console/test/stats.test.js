@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, comparable, differ, expected, fellFrom, interval, liftRange, lostNoes, merit, roseFrom, together } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, comparable, differ, expected, fellFrom, interval, liftRange, lostNoes, merit, roseFrom, shifted, together } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -136,4 +136,22 @@ test("a loss of noes is found after it has ended, and steady days have none", (t
   const got = { steady: found(5, 0.5, 0) + found(20, 0.2, 0) + found(200, 0.1, 0) + found(100, 0.9, 0), all: found(200, 0.1, 1), half: found(200, 0.1, 0.5) };
   t.diagnostic(JSON.stringify(got));
   assert.ok(got.steady <= 2 && got.all > 490);
+});
+
+test("the mix of channels explains a change only where it changed", (t) => {
+  const random = generator(11), yeses = (n, rate) => Array.from({ length: n }, random).filter((x) => x < rate).length;
+  const sum = (all) => ({ responses: all.reduce((n, c) => n + c.responses, 0), positives: all.reduce((n, c) => n + c.positives, 0) });
+  /** In how many of 500 runs the app is named, after 11 days with 100 answers in each channel and 3 days as given. */
+  const named = (sizes, factor) => Array.from({ length: 500 }).filter(() => {
+    const draw = (size, times) => Object.entries({ app: 0.2, web: 0.08, mail: 0.04 }).map(([channelId, rate], i) => {
+      const responses = yeses(2 * size[i], 0.5);
+      return { channelId, responses, positives: yeses(responses, rate * times) };
+    });
+    const before = draw([1100, 1100, 1100], 1), since = draw(sizes, factor), all = before.map((c, i) => ({ ...c, ...sum([c, since[i]]) }));
+    const found = shifted({ ...sum(all), channels: all }, { ...sum(since), channels: since.filter((c) => c.responses) });
+    return sizes[0] ? found : found?.channelId === "app";
+  }).length;
+  const silent = named([0, 300, 300], 1), fell = named([300, 300, 300], 0.5);
+  t.diagnostic(JSON.stringify({ silent, fell }));
+  assert.ok(silent >= 490 && fell <= 5);
 });

@@ -81,7 +81,6 @@ function Train({ path, model }: { path: string; model: any }) {
     <span class="act">
       {underWay(job) ? <span class="act"><progress aria-label={`Training of ${model.name}`} max="1" value={job.progress} /><Act needs="editor" onClick={cancel}>Cancel the training</Act></span> : <Act needs="editor" onClick={start}>Train</Act>}
       {job && !underWay(job) && <small role="status">{job.status === "succeeded" ? `trained${job.metrics?.auc == null ? "" : `, AUC ${auc(job.metrics.auc)}`}` : plainly(job.error?.message ?? job.status)}</small>}
-      {job?.metrics?.warnings?.map((text: string) => <small role="status">Warning: {text}</small>)}
       {error && <Problem error={error} />}
     </span>
   );

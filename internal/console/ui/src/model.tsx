@@ -26,6 +26,7 @@ export function Model({ id }: { id: string }) {
       <Answer sub={<span>{role(m.registryStatus)} in “{m.family}”, {summary(m, monitoring.data)}</span>} actions={<Actions model={m} loses={!!loss} />}>{state(m, monitoring.data, loss)}</Answer>
       {test && (loss || isOpen(test)) && <section><Tested test={test} /></section>}
       {m.fault && <p class="problem">It could not apply entry {num(m.fault.index)} of the log: {m.fault.reason}. Restore a version or reset its learning to bring it back.</p>}
+      {m.metrics?.warnings?.map((text: string) => <p class="why"><strong>Its training warns:</strong> {text}.</p>)}
       {alerts.length > 0 && <ul class="needs">{alike(alerts).map(([a, ...more]) => (
         <li><Marked as={a.closing ? "info" : a.severity as Mark} /><div><strong class="text">{told([a, ...more])}</strong><p>Since {day(a.since)}. Good when {a.goodWhen}. {!due(a) && snoozed(a)}</p></div><span class="does"><Snooze alerts={[a, ...more]} /></span></li>
       ))}</ul>}
@@ -84,6 +85,7 @@ function state(m: any, monitoring: any, loss?: string): string {
   const broken = monitoring.alerts.filter((a: any) => !a.closing), alert = worst(broken.filter(due));
   if (alert && alert.severity !== "info") return `${m.name} needs attention`;
   if (broken.some((a: any) => a.severity !== "info")) return `${m.name} has a snoozed alert`;
+  if (m.metrics?.warnings?.length) return `${m.name} has a warning from its training`;
   if (!monitoring.total.responses) return `${m.name} has no answers to be judged by`;
   return loss === undefined ? m.name : `${m.name} is fine`;
 }

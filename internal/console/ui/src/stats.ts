@@ -151,6 +151,18 @@ export function expected(offer: ByChannel, channels: Channel[], mean: number, wi
   return contacts(offer) ? yeses / contacts(offer) : mean;
 }
 
+/** The channel that lost the largest part of the answers, if the mix of channels explains more than half of a change of the
+ *  share. `all` includes the days `since`. When a good channel goes silent, every offer seems to fall. */
+export function shifted(all: ByChannel, since: ByChannel): { channelId: string; before: number; since?: number } | undefined {
+  const lately = (c: Channel) => since.channels?.filter((o) => o.channelId === c.channelId) ?? [];
+  const before = minus(all, [since]), channels = (all.channels ?? []).map((c) => ({ ...minus(c, lately(c)), channelId: c.channelId }));
+  const was = share(before), explained = (expected(since, channels, was, []) - was) / (share(since) - was);
+  if (!comparable(channels.filter(contacts)) || !(explained > 0.5)) return undefined;
+  const parts = channels.map((c) => ({ channelId: c.channelId, before: contacts(c) / contacts(before), since: lately(c).map((o) => contacts(o) / contacts(since))[0] }));
+  const lost = (p: { before: number; since?: number }) => p.before - (p.since ?? 0);
+  return parts.reduce((a, b) => (lost(b) > lost(a) ? b : a));
+}
+
 /** An offer's yeses over those that are expected of it. Ten more on both sides keep a lucky few from leading,
  *  and never put an offer on the other side of 1. */
 export function merit(offer: Count, expectedShare: number): number {

@@ -7,7 +7,7 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { average, change, comparable, contacts, differ, expected, fellFrom, interval, lostNoes, merit, missed, roseFrom, share, together, type Channel, type Count } from "./stats";
+import { average, change, comparable, contacts, differ, expected, fellFrom, interval, lostNoes, merit, missed, roseFrom, share, shifted, together, type Channel, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, resultsOf, type Conclusion } from "./verdict";
 
@@ -96,17 +96,21 @@ function best(all: Offers, falls: Fall[], silent: (o: Offer) => boolean): Offer 
   return ordered(all.data, "best").find((o) => tone(o, all, of(o)) === "more" && !without.includes(o) && !silent(o) && !falls.some((f) => same(f.offer, o)) && !loss(o, all));
 }
 
-/** Whether the share is another than it was, since when, and because of which offers. */
+/** Whether the share is another than it was, since when, and because of which channel or offers. */
 function Compared({ total, previous, days }: Offers) {
   const turn = change(days, previous);
-  const offers = useGet<Offers>(turn.days ? `v1/offers?days=${turn.days}&limit=100&order=responses` : null).data;
-  const text = "Last 7 days, all channels. ", n = contacts(total);
+  const offers = useGet<Offers>(turn.days ? `v1/offers?days=${turn.days}&limit=100&order=responses&details=true` : null).data;
+  const both = useGet<Offers>(turn.days ? "v1/offers?days=14&limit=1&details=true" : null).data;
+  const quiet = days.findIndex((d) => d.responses), n = contacts(total);
+  const text = `Last 7 days, all channels. ${quiet > 1 ? `The last answer is of ${day(days[quiet].date)}. ` : ""}`;
   if (n >= 30 && total.positives === n) return <span>{text}No answer was a no: this share says nothing until noes or impressions are recorded too.</span>;
   if (turn.days) {
     const fell = share(turn.since) < share(turn.before), z = together(offers?.pagination.total ?? 1);
     const lost = (o: Offer) => (share(o.previous) - share(o)) * contacts(o) * (fell ? 1 : -1); // answers that make the difference
-    const causes = (offers?.data ?? []).filter((o) => differ(o, o.previous, z) && lost(o) > 0).sort((a, b) => lost(b) - lost(a)).slice(0, 2);
-    return <span>{text}<span class="ink">Since {day(days[turn.days - 1].date)} it is {pct(share(turn.since))}, before it was {pct(share(turn.before))}{causes.length > 0 && `: ${list(causes.map((o) => `${o.name} ${fell ? "fell" : "rose"} from ${pct(share(o.previous))} to ${pct(share(o))}`))}`}.</span></span>;
+    const mix = offers && both && shifted({ ...both.total, channels: both.channels }, { ...offers.total, channels: offers.channels });
+    const causes = (offers && both && !mix ? offers.data : []).filter((o) => differ(o, o.previous, z) && lost(o) > 0).sort((a, b) => lost(b) - lost(a)).slice(0, 2);
+    return <span>{text}<span class="ink">Since {day(days[turn.days - 1].date)} it is {pct(share(turn.since))}, before it was {pct(share(turn.before))}{causes.length > 0 && `: ${list(causes.map((o) => `${o.name} ${fell ? "fell" : "rose"} from ${pct(share(o.previous))} to ${pct(share(o))}`))}`}.
+      {mix && ` The mix of channels explains most of that: ${mix.channelId || "“no channel”"} had ${pct(mix.before)} of the answers, and ${mix.since ? pct(mix.since) : offers.channels?.[19] ? "few" : "none"} since. If that is not planned, check that its answers arrive.`}</span></span>;
   }
   if (!n) return <span>{text}The week before, {pct(previous.rate)} were a yes.</span>;
   if (!previous.responses) return <span>{text}There are no answers from the week before.</span>;
@@ -246,9 +250,7 @@ function Needs() {
   needs.push(...checked.flatMap((e, i) => ofExperiment(e, results[i].data && conclusion(e, results[i].data, names))));
   needs.push(...live.flatMap((o, i) => ofOptimization(o, lifts[i]?.data)), ...(models.data?.data ?? []).flatMap((m: any) => ofModel(m, experiments.data ?? [])));
   needs.push(...(families.data ?? []).flatMap((f) => ofFamily(f, experiments.data ?? [])));
-  for (const j of failures(jobs.data?.data ?? [])) {
-    needs.push({ mark: "warning", title: "A training failed", text: plainly(j.error?.message ?? "The job says no reason."), link: `#/models/${j.modelId}`, action: "See the model" });
-  }
+  needs.push(...failures(jobs.data?.data ?? []).map((j) => ofFailure(j, names, optimizations.data?.optimizations ?? [])));
   needs.sort((a, b) => urgency.indexOf(a.mark) - urgency.indexOf(b.mark));
   const sources = [alerts, families, experiments, jobs, models, optimizations, lately, ...results, ...lifts], complete = sources.every((s) => s.data);
   const failed = sources.filter((s, i) => s.error && sources.findIndex((o) => o.error?.message === s.error!.message) === i); // each problem once
@@ -320,6 +322,13 @@ function ofModel(m: any, tests: any[]): Need[] {
   const test = tests.find((e) => e.status === "active" && challenges(e, m.modelId));
   if (test) return [{ ...need, mark: "warning", text: `It is ${why}, so its customers in “${test.name}” get the champion. That spoils the test.` }];
   return m.fault ? [{ ...need, mark: "critical", text: `It is ${why}.` }] : [];
+}
+
+/** A job trains a model or an optimization. One that is deleted has no name and no page. */
+function ofFailure(job: any, names: Map<string, string>, optimizations: any[]): Need {
+  const test = optimizations.find((o) => o.model_id === job.modelId), name = test?.name ?? names.get(job.modelId);
+  const need: Need = { mark: "warning", title: name ? `The training of ${name} failed` : "A training failed", text: plainly(job.error?.message ?? "The job says no reason.") };
+  return test ? { ...need, link: `#/tests/${test.id}`, action: "See the test" } : name ? { ...need, link: `#/models/${job.modelId}`, action: "See the model" } : need;
 }
 
 /** The last training of each model, if it failed. */

@@ -320,7 +320,8 @@ paths:
         trees after its best_iteration are left out. They make a
         gradient_boosted model and need key and name. pmml: the text of a PMML 4 document with a Scorecard or a binary RegressionModel, as /export writes them and other
         tools do; what would change its scores and has no form here is refused. In the registry an imported model starts as a draft. A configuration's secrets
-        are not in an export: give config with them. The body may have 64 MiB.
+        are not in an export: give config with them. A key of config that this build does not know is refused (400), as in a create:
+        upgrade first, or give a config without it. The body may have 64 MiB.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -395,7 +396,7 @@ paths:
       summary: A model in a format that another engine or library reads
       description: |
         praetor has everything, with all versions and their states; a version that cannot be restored here has none. The other formats
-        have what scores. Secrets of the configuration are not in any.
+        have what scores. Secrets of the configuration are not in any. Nor is the evidence of `learningConfig.adaptive`: an imported model starts without it.
 
         Each version has a whole state. An export that is larger than the node's memory for answers (an eighth of `--max-memory`, at least 64 MiB)
         is refused with 413, and the message says how many versions fit. An import takes at most 64 MiB.

@@ -51,3 +51,22 @@ func TestANewKeyOfAConfigNeedsItsLevel(t *testing.T) {
 		n.stop()
 	}
 }
+
+// The export of a newer build can have a key that this one does not know. If it were stored, each
+// node would begin to use it at its own upgrade, and the nodes would differ for good.
+func TestAnImportWithAnUnknownKeyIsRefused(t *testing.T) {
+	n := fresh(t)
+	in := registry.Import{Format: registry.FormatPraetor, Model: json.RawMessage(`{"format":"praetor","formatVersion":1,
+		"model":{"key":"m","name":"m","modelType":"online_learner","status":"draft","version":1,"config":{"newer":0.5}}}`)}
+	_, _, err := n.Registry.ImportModel(n.ctx, n.w(), in)
+	wantError(t, "a key in the export", err, decision.KindBadRequest, "model.model.config.newer")
+
+	in.Fields.Config = json.RawMessage(`{"learningrate":0.5}`)
+	_, _, err = n.Registry.ImportModel(n.ctx, n.w(), in)
+	wantError(t, "a key next to the export", err, decision.KindBadRequest, "config.learningrate")
+
+	in.Fields.Config = json.RawMessage(`{"learningRate":0.5}`)
+	if _, _, err = n.Registry.ImportModel(n.ctx, n.w(), in); err != nil {
+		t.Errorf("a config in place of the export's: %v", err)
+	}
+}

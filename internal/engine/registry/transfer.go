@@ -252,7 +252,11 @@ func (s *Registry) imported(x *Export, given catalogue.ModelFields) (c command.I
 	}
 	f := &c.Model.Fields
 	f.ModelState = x.ModelState
-	if err = modelconfig.CheckImport(f); err == nil && !modelconfig.Absent(f.ModelState) {
+	if err = modelconfig.CheckImport(f); err == nil {
+		// A newer build may know such a key, and each node would begin to use it at its own upgrade.
+		err = modelconfig.CheckKeys(m.ModelType, f.Config)
+	}
+	if err == nil && !modelconfig.Absent(f.ModelState) {
 		c.State, err = stateBytes(modelconfig.ModelOf(f), f.ModelState)
 	}
 	if err == nil {

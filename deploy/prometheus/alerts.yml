@@ -75,6 +75,13 @@ groups:
           summary: "The state of {{ $labels.instance }} differs from that of most nodes"
           runbook: docs/runbook.md#praetorreplicadiverged
 
+      - alert: PraetorReplicasDiffer
+        expr: max by (job) (praetor_replica_no_majority) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The nodes' states differ, and no state is that of most nodes"
+          runbook: docs/runbook.md#praetorreplicasdiffer
+
       - alert: PraetorDiskFull
         expr: praetor_disk_full == 1
         labels: {severity: critical}

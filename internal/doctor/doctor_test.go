@@ -88,6 +88,12 @@ func TestDoctorSeesTenantsThatCannotWrite(t *testing.T) {
 	}
 }
 
+func TestDoctorSeesNodesThatAllDiffer(t *testing.T) {
+	if got := OfNode(client.NodeMetrics{"praetor_replica_no_majority": 1}); len(got) != 1 || got[0].Runbook != "praetorreplicasdiffer" {
+		t.Errorf("got %v, want praetorreplicasdiffer", got)
+	}
+}
+
 // Connections that are open outlive a certificate, so its member is healthy until it restarts.
 func TestDoctorSeesTheCertificatesOfOtherMembers(t *testing.T) {
 	for left, want := range map[time.Duration]int{-time.Hour: 1, 24 * time.Hour: 1, 100 * 24 * time.Hour: 0} {

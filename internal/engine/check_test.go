@@ -59,6 +59,32 @@ func TestANodeThatDiffersIsOutOfService(t *testing.T) {
 	in("two nodes that differ: nobody can tell")
 }
 
+// Without a majority all nodes go on, so the figures must tell.
+func TestNodesThatAllDifferAreReported(t *testing.T) {
+	n := fresh(t)
+	for i, step := range []struct {
+		members int
+		digests []string // this node's is the first
+		want    bool
+	}{
+		{3, []string{"x", "y"}, false},
+		{3, []string{"x", "y", "z"}, true},
+		{3, []string{"x", "y"}, true}, // nothing new is known
+		{3, []string{"x", "x"}, false},
+		{2, []string{"x", "y"}, true},
+		{3, []string{"x", "y", "y"}, false}, // this node alone differs
+	} {
+		mark := uint64(100 + i)
+		n.Checker.Begin(mark, step.members)
+		for j, digest := range step.digests {
+			n.Checker.Report(mark, []string{n.NodeID, "b", "c"}[j], digest)
+		}
+		if got := n.Stats().NoMajority; got != step.want {
+			t.Errorf("step %d, %v of %d members: NoMajority = %v, want %v", i, step.digests, step.members, got, step.want)
+		}
+	}
+}
+
 // Equal state has equal digests, and anything that differs changes them.
 func TestDigestCoversEverything(t *testing.T) {
 	n := fresh(t)

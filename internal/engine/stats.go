@@ -60,6 +60,7 @@ type Stats struct {
 	JobsRunning      int     `metric:"jobs_running" help:"Trainings queued or under way on this node."`
 	ReplicaChecks    uint64  `metric:"replica_checks_total" help:"Digests of other nodes that were the same as this node's."`
 	Diverged         bool    `metric:"replica_diverged" help:"1 when this node's state differs from that of most nodes: it is out of service."`
+	NoMajority       bool    `metric:"replica_no_majority" help:"1 when the nodes' states differ, and no state is that of most nodes. All stay in service."`
 	Alerts           int     `metric:"alerts" help:"Open alerts of all tenants' models, without those of severity info and snoozed ones. The same on every node."`
 	OutcomesJoined   uint64  `metric:"monitor_outcomes_joined_total" help:"Outcomes joined to scores that this node served."`
 	MonitorSample    float64 `metric:"monitor_sample_share" help:"Share of the customers whose served scores wait for outcomes here; 0: none, monitoring of scores is off."`
@@ -149,6 +150,7 @@ func (e *Engine) Stats() Stats {
 	s.AuditEntries, s.AuditDropped = m.Directory.AuditFigures()
 	s.JobsRunning = e.Jobs.UnderWay()
 	s.ReplicaChecks, s.Diverged = e.Checker.Checks.Load(), e.Checker.Err() != nil
+	s.NoMajority = e.Checker.NoMajority.Load()
 	s.Alerts, s.MonitorLost = m.Monitor.OpenAlerts(decision.TimeOf(time.Now())), e.Monitoring.Scores.Lost.Load()
 	if e.local.recorder != nil {
 		r := e.local.recorder.Stats()

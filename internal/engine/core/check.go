@@ -37,6 +37,8 @@ type Checker struct {
 	node     atomic.Pointer[cluster.Node] // nil until it is open
 	diverged atomic.Pointer[divergence]
 	Checks   atomic.Uint64 // marks at which another node's digest was the same
+	// NoMajority is whether the last comparison that came to an end found no right digest.
+	NoMajority atomic.Bool
 
 	mu      sync.Mutex
 	at      uint64 // log index of the mark that the reports are about; 0: none
@@ -148,9 +150,13 @@ func (c *Checker) Report(index uint64, node, digest string) {
 	c.reports = append(slices.DeleteFunc(c.reports, func(o report) bool { return o.node == r.node }), r)
 	own := slices.IndexFunc(c.reports, func(o report) bool { return o.node == c.nodeID })
 	right, most := commonest(c.reports)
+	if 2*most > c.members {
+		c.NoMajority.Store(false)
+	}
 	switch {
 	case own < 0 || len(c.reports) < 2:
 	case 2*most <= c.members && most < len(c.reports) && len(c.reports) == c.members:
+		c.NoMajority.Store(true)
 		c.log.Error().Uint64("index", index).Msg("ALARM: the nodes' states differ, and no state is that of most of them; it is unknown which is right")
 	case 2*most <= c.members: // there are more reports to come
 	case c.reports[own].digest != right:

@@ -6133,7 +6133,7 @@ components:
         confidence: {type: number, format: double, minimum: 0, maximum: 1, description: bayesian}
         rawScore: {type: number, format: double, description: points of a scorecard}
         rawMargin: {type: number, format: double, description: margin of a tree ensemble}
-        baseline: {type: number, format: double, description: "with explanations other than a bandit's: where they start; with all contributions it adds up to the log-odds of the score, of a tree ensemble to rawMargin, of a scorecard to rawScore before its bounds"}
+        baseline: {type: number, format: double, description: "with explanations other than a bandit's: where they start; with all contributions it adds up to the log-odds of the score (of modelScore, where there is one), of a tree ensemble to rawMargin, of a scorecard to rawScore before its bounds"}
         degraded: {type: boolean, description: "external_endpoint: true when the score is the fallback, because the endpoint gave none"}
         source: {type: string, enum: [offer, offer_shrunk, category, global, default, blend], description: "learningConfig.adaptive ladder or blend: what the score is made of, where it is not the model's own"}
         modelScore: {type: number, format: double, description: "the model's own score, where evidence adapted it"}
@@ -6205,7 +6205,8 @@ components:
           type: array
           description: |
             with explain=true: what tells this offer from the others, the greatest first. Each part of the score's log-odds (of a scorecard: points) as its distance to
-            the average of the offers in this ranking; what speaks for all of them equally is left out
+            the average of the offers in this ranking; what speaks for all of them equally is left out. What `adaptive` does to the score is a part of `offer.id`,
+            except with `blend` on a scorecard
           items: {$ref: "#/components/schemas/OfferReason"}
     Ranking:
       type: object

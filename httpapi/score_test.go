@@ -178,3 +178,39 @@ func TestAnAnswerNamesUnknownValues(t *testing.T) {
 		t.Errorf("a ranking with new offers: unknown %q, want %q", got.Unknown, want)
 	}
 }
+
+// Outcomes can turn the model's order round. The reasons are those of the order that is answered.
+func TestReasonsAreOfTheAdaptedScores(t *testing.T) {
+	a := startAPI(t)
+	want := map[string]string{"blend": "[offer.id fee]", "ladder": "[offer.id]"}
+	for mode := range want {
+		a.create(`{"key":"` + mode + `","name":"` + mode + `","modelType":"logistic_regression","learningConfig":{"adaptive":"` + mode + `"},
+			"modelState":{"weights":{"fee":-0.01},"bias":0}}`)
+	}
+	// Nobody takes the cheap offer, so its rate on the ladder is 0.
+	pair := `{"customerId":"c","offerId":"dear","outcome":"accept","offerAttributes":{"fee":100}},{"customerId":"c","offerId":"cheap","outcome":"dismiss","offerAttributes":{"fee":20}},`
+	a.must(200, post, "/api/v1/respond/bulk", a.editor, `{"outcomes":[`+strings.Repeat(pair, 60)+`{"customerId":"c","offerId":"dear","outcome":"dismiss"}]}`)
+	logit := func(p float64) float64 { return math.Log(p / (1 - p)) }
+	for mode, fields := range want {
+		var r struct {
+			Scores []struct {
+				OfferID string
+				Score   float64
+				Reasons []struct {
+					Field        string
+					Contribution float64
+				}
+			}
+		}
+		a.must(200, post, "/api/v1/algorithm-models/"+mode+"/score-offer-set?explain=true", a.viewer,
+			`{"offers":[{"id":"cheap","attributes":{"fee":20}},{"id":"dear","attributes":{"fee":100}}]}`).into(t, &r)
+		first, sum, got := r.Scores[0], 0.0, []string{}
+		for _, reason := range first.Reasons {
+			sum, got = sum+reason.Contribution, append(got, reason.Field)
+		}
+		distance := logit(first.Score) - logit(max(r.Scores[1].Score, 0x1p-24))
+		if first.OfferID != "dear" || fmt.Sprint(got) != fields || math.Abs(2*sum-distance) > 1e-6 {
+			t.Errorf("%s: first is %+v, want dear with the reasons %s, which add up to %v", mode, first, fields, distance/2)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/evidence"
 	"github.com/praetor-engine/praetor/internal/learn"
 )
 
@@ -196,15 +197,17 @@ func (a *Answer) distinguish() {
 	mean := map[part]float64{}
 	n := float64(len(ranked))
 	for i := range ranked {
-		mean[part{name: offer}] += ranked[i].Baseline / n
-		for _, e := range ranked[i].Explanations {
+		baseline, parts := a.target.partsOf(&ranked[i])
+		mean[part{name: offer}] += baseline / n
+		for _, e := range parts {
 			mean[part{e.Name, e.Rule}] += e.Value / n
 		}
 	}
 	for i := range ranked {
 		o := &ranked[i]
-		own := map[part]float64{{name: offer}: o.Baseline}
-		for _, e := range o.Explanations {
+		baseline, parts := a.target.partsOf(o)
+		own := map[part]float64{{name: offer}: baseline}
+		for _, e := range parts {
 			own[part{e.Name, e.Rule}] += e.Value
 		}
 		for p, average := range mean {
@@ -219,6 +222,27 @@ func (a *Answer) distinguish() {
 			return
 		}
 	}
+}
+
+// partsOf returns what the score that ranks an offer is made of. The explanations are of the
+// model's own score: blend moves its baseline, and the ladder uses none of it.
+func (m *Model) partsOf(o *OfferScore) (baseline float64, parts []learn.Explanation) {
+	switch {
+	case o.Source == "":
+		return o.Baseline, o.Explanations
+	case o.Source != string(evidence.SourceBlend):
+		return logOdds(o.Score), nil
+	case m.ModelType == decision.Scorecard: // log-odds cannot be added to points
+		return o.Baseline, o.Explanations
+	}
+	return o.Baseline + logOdds(o.Score) - logOdds(o.Own), o.Explanations
+}
+
+// logOdds is finite also for a rate of 0 or 1.
+func logOdds(p float64) float64 {
+	const least = 0x1p-24
+	p = min(max(p, least), 1-least)
+	return math.Log(p / (1 - p))
 }
 
 // leastReason is above the rounding errors of a mean.

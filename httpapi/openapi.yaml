@@ -5838,7 +5838,7 @@ components:
       required: [modelId, sampleCount, positives, positiveRate, trainedAt, window, recentCount, truncated, predictors, sampledFraction]
       properties:
         modelId: {type: string}
-        sampleCount: {type: integer, format: int64, description: "rows up to the last training, or all when there was none"}
+        sampleCount: {type: integer, format: int64, description: "rows up to trainedAt, or all when there was no training. After a restore, trainedAt is that of the restored version"}
         positives: {type: integer, format: int64}
         positiveRate: {type: number, format: double}
         trainedAt: {$ref: "#/components/schemas/TimeOrNull"}

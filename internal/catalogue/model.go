@@ -1,6 +1,7 @@
 package catalogue
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -354,6 +355,25 @@ func (m *ModelRecord) StateSince() (at decision.Time, trained bool) {
 		}
 	}
 	return m.CreatedAt, false
+}
+
+// StateTrainedAt returns the time of the training that the model's state comes from, 0 for none.
+// After a restore that is not the last training. A version does not name the one that it restores,
+// but it has its metrics.
+func (m *ModelRecord) StateTrainedAt() decision.Time {
+	if len(m.Versions) == 0 {
+		return m.LastTrainedAt
+	}
+	newest := &m.Versions[len(m.Versions)-1]
+	if newest.Reason == ReasonTrain || newest.TrainingSamples == 0 {
+		return m.LastTrainedAt
+	}
+	for _, v := range slices.Backward(m.Versions) {
+		if v.Reason == ReasonTrain && v.TrainingSamples == newest.TrainingSamples && bytes.Equal(v.Metrics, newest.Metrics) {
+			return v.CreatedAt
+		}
+	}
+	return m.LastTrainedAt
 }
 
 // HasVersion reports whether the version is in the model's history, so that its

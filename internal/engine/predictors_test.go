@@ -65,3 +65,48 @@ func TestSampledRows(t *testing.T) {
 		t.Errorf("a tenth of 7500 rows has %d, of %d entries, the second time %d", len(ids), len(entries), len(again))
 	}
 }
+
+// After a restore the inputs are compared with the rows of the training that came back. Those of a
+// later one may be what was wrong.
+func TestDriftIsAgainstTheRestoredTraining(t *testing.T) {
+	n := fresh(t)
+	m := n.model("m", decision.LogisticRegression)
+	trainedAt := func() decision.Time {
+		t.Helper()
+		r, err := n.Training.Predictors(n.ctx, "t1", m.ID, training.PredictorOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r.TrainedAt
+	}
+	at := map[uint64]decision.Time{}
+	for _, version := range []uint64{2, 3} {
+		n.record(mixed(300)...)
+		n.train(m.ID)
+		at[version] = trainedAt()
+	}
+	restore := func(version, training uint64) {
+		t.Helper()
+		if _, _, err := n.Registry.RestoreVersion(n.ctx, n.w(), m.ID, version); err != nil {
+			t.Fatal(err)
+		}
+		if got := trainedAt(); got != at[training] || got == 0 {
+			t.Errorf("with version %d restored, the rows are those up to %d, want %d", version, got, at[training])
+		}
+	}
+	restore(2, 2)
+	restore(3, 3)
+	restore(4, 2) // which was a restore itself
+
+	if _, _, err := n.Registry.ResetLearning(n.ctx, n.w(), m.ID); err != nil || trainedAt() != 0 {
+		t.Fatalf("ResetLearning() = %v, trained at %d, want never", err, trainedAt())
+	}
+	restore(2, 2)
+	named := outcome("accept", "c", "o")
+	named.ModelID = m.ID
+	n.record(named)
+	n.Monitoring.MeasureDrifts(n.ctx, now())
+	if n.monitoring(m.ID).PredictorsAt == 0 {
+		t.Error("the inputs of a model that was reset and restored are not measured")
+	}
+}

@@ -147,7 +147,7 @@ func (s *Monitoring) MeasureDrifts(ctx context.Context, now decision.Time) {
 		}
 		rec := mr.Record()
 		life := s.Machine.Monitor.Life(mr.TenantID, id)
-		if rec.LastTrainedAt == 0 || !rec.Status.Scores() || life == nil || now-life.DriftsAt < driftsEvery || life.LastResponse <= life.DriftsAt {
+		if rec.StateTrainedAt() == 0 || !rec.Status.Scores() || life == nil || now-life.DriftsAt < driftsEvery || life.LastResponse <= life.DriftsAt {
 			continue
 		}
 		if err := s.measureDrift(ctx, mr); err != nil && ctx.Err() == nil {

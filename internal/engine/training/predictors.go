@@ -69,7 +69,7 @@ func (s *Training) Predictors(ctx context.Context, tenant, id string, o Predicto
 	now := decision.TimeOf(s.Clock())
 	src := &SampledSource{core.Source{Machine: s.Machine, TenantID: mr.TenantID, Ordinal: mr.Ordinal, ModelID: id, Spec: &spec, Through: s.Machine.History.Applied(), At: now}, fraction}
 	report, err := predictors.Measure(ctx, src, predictors.Options{
-		Spec: &spec, TrainedAt: rec.LastTrainedAt, Now: now,
+		Spec: &spec, TrainedAt: rec.StateTrainedAt(), Now: now,
 		Bins: o.Bins, Categories: o.Categories, MaxPredictors: o.MaxPredictors,
 	})
 	return PredictorReport{ModelID: id, Report: report, SampledFraction: fraction}, err

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -109,4 +110,25 @@ func TestDriftIsAgainstTheRestoredTraining(t *testing.T) {
 	if n.monitoring(m.ID).PredictorsAt == 0 {
 		t.Error("the inputs of a model that was reset and restored are not measured")
 	}
+}
+
+func TestATrainingWarnsOfBlendWithSilence(t *testing.T) {
+	n := fresh(t)
+	n.record(mixed(300)...)
+	f := func(key string, kind decision.ModelType, adaptive, silence string, want bool) {
+		t.Helper()
+		m := n.model(key, kind, "learningConfig", fmt.Sprintf(`{"adaptive":%q,"reward":{"silence":%q}}`, adaptive, silence))
+		n.train(m.ID)
+		mr, err := n.Machine.Directory.Find("t1", m.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if metrics := string(mr.Record().Metrics); strings.Contains(metrics, "blend") != want {
+			t.Errorf("%s, %s, silence %s: metrics %s, want a warning: %v", kind, adaptive, silence, metrics, want)
+		}
+	}
+	f("a", decision.LogisticRegression, "blend", "negative", true)
+	f("b", decision.LogisticRegression, "blend", "ignore", false)
+	f("c", decision.LogisticRegression, "off", "negative", false)
+	f("d", decision.OnlineLearner, "blend", "negative", false) // blend leaves its scores alone
 }

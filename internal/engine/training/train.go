@@ -124,6 +124,9 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		return err
 	}
 	trained.Metrics.Warnings = warnings(&spec, &trained.Metrics)
+	if spec.Reward.Silence && modelconfig.Blends(&rec.Model, &spec) {
+		trained.Metrics.Warnings = append(trained.Metrics.Warnings, blendWarning)
+	}
 	src.Describe(&trained.Metrics)
 	metrics, err := json.Marshal(trained.Metrics)
 	if err != nil {

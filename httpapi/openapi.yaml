@@ -6456,7 +6456,7 @@ components:
         complete: {type: boolean, description: "false: there are more; send the request again"}
         modelsToTrain:
           type: array
-          description: the models that learned from these outcomes
+          description: "the models that learned from these outcomes. A training does not take them out of the rates of `adaptive: ladder`"
           items: {$ref: "#/components/schemas/ModelToTrain"}
     Interaction:
       type: object

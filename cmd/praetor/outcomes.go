@@ -103,7 +103,7 @@ func (c *outcomesUndo) Run(ctx context.Context, env *environment) error {
 	}
 	fmt.Fprintf(env.out, "took back %d outcomes of import %s\n", all.Outcomes, c.ImportID)
 	for _, m := range all.ModelsToTrain {
-		fmt.Fprintf(env.out, "%s learned from them: praetor models train %[1]s\n", m.Key)
+		fmt.Fprintf(env.out, "%s learned from them: praetor models train %[1]s   # not enough with adaptive: ladder\n", m.Key)
 	}
 	return nil
 }

@@ -149,8 +149,7 @@ func (n *Node) addNonvoter(ctx context.Context, p Peer) error {
 	if err := n.checkMove(ctx, p.ID, string(s.Address), p.Address); err != nil {
 		return err
 	}
-	switch {
-	case s.Suffrage == raft.Voter: // it has moved
+	if s.Suffrage == raft.Voter { // it has moved
 		return n.change(ctx, "change the address of "+p.ID, func() raft.Future { return n.raft.AddVoter(id, address, seen, n.cfg.WriteTimeout) })
 	}
 	return n.change(ctx, "change the address of "+p.ID, func() raft.Future { return n.raft.AddNonvoter(id, address, seen, n.cfg.WriteTimeout) })
@@ -299,21 +298,25 @@ func checkQuorumWithout(id string, peers []PeerStatus) error {
 
 // leadTransfer is TransferLeadership on the leader.
 func (n *Node) leadTransfer(ctx context.Context, id string) error {
-	if !n.IsLeader() {
-		return n.classify(raft.ErrNotLeader)
-	}
-	if id == n.cfg.NodeID {
-		return nil
-	}
-	if len(n.voters()) < 2 {
-		return logentry.Unavailable("", nil, "there is no other voter to lead")
-	}
-	if id == "" {
-		return n.change(ctx, "transfer the leadership", n.raft.LeadershipTransfer)
-	}
 	s, ok := n.server(id)
-	if !ok || s.Suffrage != raft.Voter {
+	switch {
+	case !n.IsLeader():
+		return n.classify(raft.ErrNotLeader)
+	case id == n.cfg.NodeID:
+		return nil
+	case len(n.voters()) < 2:
+		return logentry.Unavailable("", nil, "there is no other voter to lead")
+	case id == "":
+		return n.change(ctx, "transfer the leadership", n.raft.LeadershipTransfer)
+	case !ok || s.Suffrage != raft.Voter:
 		return decision.Errorf(decision.KindBadRequest, "node id must be that of a voter, got %q", id)
+	}
+	// Raft refuses writes during a transfer. A second one to a voter that takes no entries ends
+	// only when that voter takes them again.
+	ask, cancel := context.WithTimeout(ctx, peersTimeout)
+	defer cancel()
+	if committed, p := n.raft.CommitIndex(), n.peer(ask, Member{ID: id, Address: string(s.Address)}); !p.Ready || p.LastIndex+joinDistance < committed {
+		return logentry.Retry(p.Err, "node %s cannot lead now: it is down, not ready or behind, see praetor cluster status; the leader stays", id)
 	}
 	return n.change(ctx, "transfer the leadership", func() raft.Future { return n.raft.LeadershipTransferToServer(s.ID, s.Address) })
 }

@@ -163,6 +163,26 @@ func TestTransferUnderLoad(t *testing.T) {
 	}
 }
 
+// A transfer to a voter that is down is refused, and writes go on. Raft would refuse them from
+// the second attempt until that voter is back.
+func TestNoTransferToAVoterThatIsDown(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, func(_ int, cfg *Config) { cfg.LeaderWait = 100 * time.Millisecond })
+	c.start(t, 0, 1, 2)
+	down := (c.leader(t) + 1) % 3
+	c.stop(t, down)
+	n, id := c.nodes[(down+1)%3], c.cfgs[down].NodeID
+	writes := func() bool { _, err := n.Propose(t.Context(), []byte("a")); return err == nil }
+	eventually(t, "a write that it lacks", writes)
+	for range 2 {
+		eventually(t, "a refusal that names the voter", func() bool {
+			err := n.TransferLeadership(t.Context(), id)
+			return decision.KindOf(err) == decision.KindUnavailable && strings.Contains(err.Error(), "node "+id+" cannot lead")
+		})
+	}
+	eventually(t, "a write after the refusals", writes)
+}
+
 // A node that comes back with an empty directory is another node with less memory:
 // it waits until its id is removed, and joins under it by itself. Its old data does
 // not come back.

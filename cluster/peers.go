@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -104,9 +105,7 @@ func (n *Node) Peers(ctx context.Context) []PeerStatus {
 		wg.Go(func() { peers[i] = n.peer(ctx, m) })
 	}
 	wg.Wait()
-	slices.SortFunc(peers, func(a, b PeerStatus) int {
-		return slices.Compare([]string{a.ID}, []string{b.ID})
-	})
+	slices.SortFunc(peers, func(a, b PeerStatus) int { return strings.Compare(a.ID, b.ID) })
 	return peers
 }
 
@@ -118,8 +117,7 @@ func (n *Node) peer(ctx context.Context, m Member) PeerStatus {
 		return p
 	}
 	if n.links == nil {
-		p.Err = fmt.Errorf("this node has no port to reach node %s", m.ID)
-		return p
+		return PeerStatus{Member: m, Err: fmt.Errorf("this node has no port to reach node %s", m.ID)}
 	}
 	if _, err := n.links.To(m.ID, m.Address); err != nil {
 		return PeerStatus{Member: m, Err: err}

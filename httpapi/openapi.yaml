@@ -3179,7 +3179,7 @@ paths:
       x-role: operator
       summary: Hand the leadership to another voter
       description: |
-        To the one with the id, or else to the most current one.
+        To the one with the id, or else to the most current one. A voter that is down, not ready or behind is refused with 503.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}

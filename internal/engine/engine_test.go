@@ -73,11 +73,16 @@ func start(t testing.TB, dir string, change ...func(*Config)) *node {
 // open opens an engine in dir.
 func open(t testing.TB, dir string, change ...func(*Config)) *node {
 	t.Helper()
+	return openWithLog(t, dir, testLog(t), change...)
+}
+
+func openWithLog(t testing.TB, dir string, log zerolog.Logger, change ...func(*Config)) *node {
+	t.Helper()
 	config := testConfig(dir)
 	for _, f := range change {
 		f(&config)
 	}
-	e, err := Open(config, testLog(t))
+	e, err := Open(config, log)
 	if err != nil {
 		t.Fatalf("Open() = %v", err)
 	}

@@ -1,8 +1,12 @@
 package engine
 
 import (
+	"io"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -69,6 +73,28 @@ func TestAScheduledTrainingMayFail(t *testing.T) {
 	}
 	if !r.Due(record(n, m.ID), next.Add(time.Hour)) {
 		t.Error("not due an hour later")
+	}
+}
+
+// Nobody waits for a scheduled training, so the log says that it failed.
+func TestAFailedScheduledTrainingIsLogged(t *testing.T) {
+	var warned atomic.Bool
+	n := openWithLog(t, t.TempDir(), zerolog.New(io.Discard).Hook(zerolog.HookFunc(func(_ *zerolog.Event, level zerolog.Level, message string) {
+		if level == zerolog.WarnLevel && message == "a training failed; the model stays as it was" {
+			warned.Store(true)
+		}
+	})))
+	until(t, n.ctx, func() bool { return n.Ready() == nil })
+	n.newTenant("t1")
+	n.record(mixed(120)...)
+	m := n.model("m", decision.GradientBoosted, "learningConfig", `{"learnMode":"scheduled"}`) // there is no ML worker
+	training.NewRetrainer(n.Engine.Training).Look(n.ctx, time.UnixMilli(int64(m.UpdatedAt)).Add(25*time.Hour))
+	l, err := n.Jobs.List(n.ctx, "t1", core.Page{Limit: 100})
+	if err != nil || len(l.Items) == 0 {
+		t.Fatalf("List() = %+v, %v, want a job", l, err)
+	}
+	if j := n.ended(l.Items[0].ID); j.Status != jobs.JobFailed || !warned.Load() {
+		t.Errorf("the job is %s, logged: %v; want a failure with a warning", j.Status, warned.Load())
 	}
 }
 

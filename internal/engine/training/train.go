@@ -81,7 +81,14 @@ func (s *Training) submit(ctx context.Context, w core.Write, id, trigger string,
 	if err := s.jobs.TrainedElsewhere(ctx, mr.TenantID, id); err != nil {
 		return nil, err
 	}
-	return s.jobs.StartFor(&w, mr.TenantID, id, trigger, func(job context.Context, j *jobs.Job) error { return s.train(trace.Carry(job, ctx), w, mr, j, on) })
+	return s.jobs.StartFor(&w, mr.TenantID, id, trigger, func(job context.Context, j *jobs.Job) error {
+		err := s.train(trace.Carry(job, ctx), w, mr, j, on)
+		if err != nil && trigger != jobs.TriggerRequest && job.Err() == nil { // no client waits for it, and it was not cancelled
+			s.Log.Warn().Err(err).Str("tenant", mr.TenantID).Str("model", id).Str("job", j.ID).Str("trigger", trigger).
+				Msg("a training failed; the model stays as it was")
+		}
+		return err
+	})
 }
 
 // enough refuses a training without enough interactions.

@@ -45,7 +45,7 @@ const (
 )
 
 // ErrMuted is the error of everything that a muted node would send.
-var ErrMuted = errors.New("the disk with this node's log hangs or is full: it sends nothing until that ends")
+var ErrMuted = errors.New("the calling node sends nothing while its own disk hangs or is full")
 
 // RaftTransport is Raft's network transport with six additions:
 //

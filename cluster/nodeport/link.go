@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/praetor-engine/praetor/cluster/logentry"
@@ -41,8 +42,10 @@ type Links struct {
 
 type peerLink struct {
 	id, address string
-	mu          sync.Mutex // locked while dialling
+	dials       atomic.Uint64 // begun so far
+	mu          sync.Mutex    // locked while dialling
 	conn        *Link
+	err         error // of the last dial
 }
 
 // NewLinks returns the links through a port.
@@ -67,17 +70,26 @@ func (l *Links) To(id, address string) (*Link, error) {
 	}
 	l.mu.Unlock()
 
+	before := p.dials.Load()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.conn != nil && p.conn.alive() {
 		return p.conn, nil
 	}
+	// A dial that began during this call counts as its own. Otherwise calls to a node that hangs
+	// would queue faster than they time out.
+	if p.err != nil && p.dials.Load() > before {
+		return nil, p.err
+	}
+	p.dials.Add(1)
+	p.err = nil
 	c, h, err := l.dial(id, address)
 	if err != nil {
 		if id != "" {
 			id += " at "
 		}
-		return nil, fmt.Errorf("connect to %s%s: %w", id, address, err)
+		p.err = fmt.Errorf("connect to %s%s: %w", id, address, err)
+		return nil, p.err
 	}
 	conn := newLink(c, h)
 	l.mu.Lock()

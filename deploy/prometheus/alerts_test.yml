@@ -212,3 +212,23 @@ tests:
       - eval_time: 40m
         alertname: PraetorAllNodesDown
         exp_alerts: *all
+
+  - name: states without a majority are one alert of the cluster, which ends when most agree
+    interval: 1m
+    input_series:
+      - series: 'praetor_replica_no_majority{job="praetor", instance="n1"}'
+        values: '0x4 1x4 0x4'
+      - series: 'praetor_replica_no_majority{job="praetor", instance="n2"}'
+        values: '0x4 1x4 0x4'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: PraetorReplicasDiffer
+      - eval_time: 7m
+        alertname: PraetorReplicasDiffer
+        exp_alerts:
+          - exp_labels: {severity: critical, job: praetor}
+            exp_annotations:
+              summary: "The nodes' states differ, and no state is that of most nodes"
+              runbook: docs/runbook.md#praetorreplicasdiffer
+      - eval_time: 12m
+        alertname: PraetorReplicasDiffer

@@ -37,7 +37,7 @@ CONCURRENT := ./actors/... ./cluster/... ./httpapi/... ./snapshot/... ./internal
   ./internal/summaries/... ./internal/decisionlog/... ./internal/endpoint/... ./internal/mlclient/... ./internal/warehouse/postgres/... ./internal/part/...
 SHARED := ./internal/learn/... ./internal/evidence/... ./internal/experiment/... ./internal/monitor/...
 FUZZTIME ?= 10s
-FUZZ ?= $(shell git grep '^func Fuzz' -- '*_test.go' | sed -E 's|/[^/]*:func ([A-Za-z0-9_]+).*|:\1|')
+FUZZ ?= $(shell grep -r --include='*_test.go' --exclude-dir=node_modules --exclude-dir=.venv '^func Fuzz' * | sed -E 's|/[^/]*:func ([A-Za-z0-9_]+).*|:\1|')
 # Of `make vulncheck`: the database, or a directory with its OSV files.
 VULNDB ?= https://vuln.go.dev
 

@@ -11,21 +11,23 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/core"
 )
 
+type rankingWithReasons struct {
+	Scores []struct {
+		OfferID string
+		Score   float64
+		Reasons []struct {
+			Field        string
+			Contribution float64
+		}
+	}
+}
+
 // The reasons of a ranking name what differs between its offers, and nothing that the
 // customer brings to all of them; they add up to the distance of the log-odds.
 func TestReasonsTellOffersApart(t *testing.T) {
 	a := startAPI(t)
 	id := a.create(`{"key":"l","name":"L","modelType":"logistic_regression","modelState":{"weights":{"income":0.00002,"fee":-0.01},"bias":-1}}`)
-	var r struct {
-		Scores []struct {
-			OfferID string
-			Score   float64
-			Reasons []struct {
-				Field        string
-				Contribution float64
-			}
-		}
-	}
+	var r rankingWithReasons
 	a.must(200, post, "/api/v1/algorithm-models/"+id+"/score-offer-set?explain=true", a.viewer,
 		`{"customerAttributes":{"income":95000},"offers":[{"id":"dear","attributes":{"fee":100}},{"id":"cheap","attributes":{"fee":20}}]}`).into(t, &r)
 	for i, want := range []float64{0.4, -0.4} {
@@ -192,16 +194,7 @@ func TestReasonsAreOfTheAdaptedScores(t *testing.T) {
 	a.must(200, post, "/api/v1/respond/bulk", a.editor, `{"outcomes":[`+strings.Repeat(pair, 60)+`{"customerId":"c","offerId":"dear","outcome":"dismiss"}]}`)
 	logit := func(p float64) float64 { return math.Log(p / (1 - p)) }
 	for mode, fields := range want {
-		var r struct {
-			Scores []struct {
-				OfferID string
-				Score   float64
-				Reasons []struct {
-					Field        string
-					Contribution float64
-				}
-			}
-		}
+		var r rankingWithReasons
 		a.must(200, post, "/api/v1/algorithm-models/"+mode+"/score-offer-set?explain=true", a.viewer,
 			`{"offers":[{"id":"cheap","attributes":{"fee":20}},{"id":"dear","attributes":{"fee":100}}]}`).into(t, &r)
 		first, sum, got := r.Scores[0], 0.0, []string{}

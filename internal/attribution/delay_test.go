@@ -102,10 +102,9 @@ func TestTimestampsAheadMakeNoWinner(t *testing.T) {
 			if got := table.Immature(); got != exposures {
 				t.Fatalf("%s: %d exposures are immature, want all", c.name, got)
 			}
-			o := table.Weighted()
-			a, b := o[0].Sum/o[0].Trials(), o[1].Sum/o[1].Trials()
-			rate += (a + b) / 2 / runs
-			if math.Abs(a-b) > 1.645*math.Sqrt(a*(1-a)/o[0].Trials()+b*(1-b)/o[1].Trials()) {
+			mean, apart := compareTwo(table)
+			rate += mean / runs
+			if apart {
 				sure++
 			}
 		}

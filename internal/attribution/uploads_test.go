@@ -36,10 +36,9 @@ func TestUploadedRewards(t *testing.T) {
 					tr.Reward(id, Reward{At: sent}, 0)
 				}
 			}
-			o := tr.Table(c.now).Weighted()
-			a, b := o[0].Sum/o[0].Trials(), o[1].Sum/o[1].Trials()
-			rate += (a + b) / 2 / runs
-			if math.Abs(a-b) > 1.645*math.Sqrt(a*(1-a)/o[0].Trials()+b*(1-b)/o[1].Trials()) {
+			mean, apart := compareTwo(tr.Table(c.now))
+			rate += mean / runs
+			if apart {
 				sure++
 			}
 		}
@@ -72,4 +71,11 @@ func TestOwnTimesAreNoUpload(t *testing.T) {
 			}
 		}
 	}
+}
+
+// compareTwo returns the mean rate of two variants, and whether one is ahead by 1.645 standard errors.
+func compareTwo(table *Table) (mean float64, apart bool) {
+	o := table.Weighted()
+	a, b := o[0].Sum/o[0].Trials(), o[1].Sum/o[1].Trials()
+	return (a + b) / 2, math.Abs(a-b) > 1.645*math.Sqrt(a*(1-a)/o[0].Trials()+b*(1-b)/o[1].Trials())
 }

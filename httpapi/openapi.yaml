@@ -6192,7 +6192,7 @@ components:
         offerId: {type: string}
         offerName: {type: string}
         score: {type: number, format: double, minimum: 0, maximum: 1}
-        expected: {type: number, format: double, minimum: 0, maximum: 1, description: "of a bandit, the expected success rate, of which the score is a draw; where several offers of a ranking are shown, it is near the rate of the whole page and too high for one offer"}
+        expected: {type: number, format: double, minimum: 0, maximum: 1, description: "of a bandit, the expected success rate, of which the score is a draw, except in a contextual_bandit's trial of a cheap offer; where several offers of a ranking are shown, it is near the rate of the whole page and too high for one offer"}
         propensity: {type: number, format: double, minimum: 0, maximum: 1, description: "of a bandit, the probability that the offer is first"}
         expectedValue: {type: number, format: double, minimum: 0, description: "with values: the expected success rate × the value"}
         degraded: {type: boolean, description: "external_endpoint: true when the score is the fallback, because the endpoint gave none"}

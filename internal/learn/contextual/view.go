@@ -19,6 +19,7 @@ type view struct {
 	offers           *table
 	prior            [][]float64 // prior.variance
 	alpha            float64     // share of the standard deviation that is drawn
+	trialShare       float64     // of the decisions, at most
 }
 
 // Crosses returns what the cost of an outcome depends on: attributes of offers, and columns.
@@ -35,7 +36,8 @@ const leastAlpha = 1e-3
 // exploration.
 type rowView struct {
 	base, floor float32
-	cells       []cell // by feature
+	n           float32 // the information of its outcomes
+	cells       []cell  // by feature
 }
 
 // cell has a weight, and P_j and 2μ_j of the posterior.
@@ -48,6 +50,7 @@ func (l *Learner) Publish() learn.View {
 		return l.view
 	}
 	v := &view{offers: l.offers, rows: make([]*rowView, len(l.rows)), alpha: l.alpha()}
+	v.trialShare = trialShare * min(l.config.exploration, 1)
 	if l.view != nil {
 		copy(v.rows, l.view.rows)
 		v.customer, v.traits = l.view.customer, l.view.traits
@@ -79,7 +82,7 @@ func (l *Learner) render(r *row) *rowView {
 	p := &l.posteriors[0]
 	r.extend(1)
 	p.derive(r, l.prior.variance[r.group], tuned.kappa)
-	v := &rowView{base: float32(p.base), floor: float32(p.floor), cells: make([]cell, len(r.w))}
+	v := &rowView{base: float32(p.base), floor: float32(p.floor), n: float32(r.n), cells: make([]cell, len(r.w))}
 	v.cells[0].w = float32(r.w[0])
 	for j := 1; j < len(r.w); j++ {
 		v.cells[j] = cell{float32(r.w[j]), float32(p.p[j]), float32(2 * p.mu[j])}
@@ -123,6 +126,7 @@ type scratch struct {
 	known            []known // by the row of a trait: what it says of this customer
 	offers           []normal
 	contenders       []contender
+	trials           []trial
 }
 
 type known struct {
@@ -143,15 +147,19 @@ func (v *view) begin(s *scratch, row decision.Row) {
 	clear(s.known)
 }
 
+// row returns an offer's own row, nil if it has none.
+func (v *view) row(id string) *rowView {
+	if c := v.offers.Find(id); c != nil {
+		return c.Load()
+	}
+	return nil
+}
+
 // offer returns the distribution of an offer's log-odds for the customer of s. The
 // variance that all offers share moves no choice and is left out.
 func (v *view) offer(s *scratch, id string, attributes decision.Row) normal {
 	s.traits = v.traits.encode(attributes, s.traits[:0])
-	var r *rowView
-	if c := v.offers.Find(id); c != nil {
-		r = c.Load()
-	}
-	z, variance := r.score(s.short, v.prior[groupOffer])
+	z, variance := v.row(id).score(s.short, v.prior[groupOffer])
 	for _, t := range s.traits {
 		k := &s.known[t.at]
 		if !k.done {
@@ -214,6 +222,9 @@ func (v *view) Rank(req *learn.RankRequest, out []learn.RankScore) []learn.RankS
 	}
 	if explores {
 		s.contenders = propensities(s.contenders, s.offers, req.Offers, out)
+		var total float64
+		s.trials, total = v.trials(s.trials[:0], req.Offers, out)
+		try(s.trials, total, req.Rand, out)
 	} else {
 		first(req.Offers, out)
 	}
@@ -270,8 +281,7 @@ func (v *view) explain(s *scratch, req *learn.Request, res *learn.Result) {
 			constants[(v.traits.groups[t.at]-1)/kinds] += t.x * float64(v.rows[t.at].cells[0].w)
 		}
 	}
-	if c := v.offers.Find(req.OfferID); c != nil && c.Load() != nil {
-		r := c.Load()
+	if r := v.row(req.OfferID); r != nil {
 		add(r, 1)
 		res.Explanations = append(res.Explanations, learn.Explanation{Name: "offer.id", Value: float64(r.cells[0].w)})
 	}

@@ -58,8 +58,9 @@ const highWaterInterval = 5 * time.Second
 // worthSnapshot reports whether a part of what makes a snapshot due was applied since the
 // last one: the whole, or an eighth.
 func (n *Node) worthSnapshot(part uint64) bool {
-	return n.fsm.entries.Load() >= max(n.cfg.SnapshotEntries/part, 1) || n.fsm.bytes.Load() >= max(n.cfg.SnapshotBytes/part, 1) ||
-		n.fsm.took.Load() >= int64(n.cfg.SnapshotApply)/int64(part)
+	w := n.fsm.SinceSnapshot()
+	return w.Entries >= max(n.cfg.SnapshotEntries/part, 1) || w.Bytes >= max(n.cfg.SnapshotBytes/part, 1) ||
+		w.Took >= n.cfg.SnapshotApply/time.Duration(part)
 }
 
 // snapshotDue is called after each entry.

@@ -68,7 +68,7 @@ func (n *Node) Now() int64 {
 	if at := n.clock.agreed.Load(); at != 0 {
 		return at + n.clock.monotonic()
 	}
-	if at := n.fsm.pace.Load(); at != 0 {
+	if at := n.fsm.Pace(); at != 0 {
 		return at + n.clock.monotonic()
 	}
 	return n.clock.wall().UnixMilli()
@@ -78,7 +78,7 @@ func (n *Node) Now() int64 {
 func (n *Node) ClockWrong() bool { return n.clock.outvoted.Load() }
 
 // Steady returns the present time as lifetimes are measured: see Entry.
-func (n *Node) Steady() int64 { return logtime.Moment{At: n.Now(), Steps: n.fsm.steps.Load()}.Steady() }
+func (n *Node) Steady() int64 { return logtime.Moment{At: n.Now(), Steps: n.fsm.Time().Steps}.Steady() }
 
 // compareClocks asks the other voters for their time.
 func (n *Node) compareClocks(ctx context.Context) {
@@ -103,7 +103,7 @@ func (n *Node) compareClocks(ctx context.Context) {
 			}
 		}()
 	}
-	own, pace := readings[0], n.fsm.pace.Load()
+	own, pace := readings[0], n.fsm.Pace()
 	for ; asked > 0 && ctx.Err() == nil; asked-- {
 		select {
 		case at := <-answers:
@@ -225,7 +225,7 @@ func (n *Node) beginClock(ctx context.Context, term uint64) {
 		return
 	}
 	agreed := n.clock.agreed.Load()
-	base, step := logtime.Begin(n.fsm.pace.Load(), agreed, n.clock.own())
+	base, step := logtime.Begin(n.fsm.Pace(), agreed, n.clock.own())
 	n.clock.base.Store(base)
 	if step {
 		n.stepClock(ctx, term, agreed)

@@ -20,8 +20,8 @@ func (c *testClock) set(ahead time.Duration) { c.ahead.Store(int64(ahead)) }
 // same of the time that lifetimes are measured by.
 func timeOf(n *Node) (at, steady time.Duration) {
 	now := time.Now().UnixMilli()
-	last := n.fsm.at.Load()
-	return time.Duration(last-now) * time.Millisecond, time.Duration(last-n.fsm.steps.Load()-now) * time.Millisecond
+	last := n.fsm.Time().At
+	return time.Duration(last-now) * time.Millisecond, time.Duration(last-n.fsm.Time().Steps-now) * time.Millisecond
 }
 
 func near(d time.Duration) bool { return d.Abs() < 30*time.Second }

@@ -332,7 +332,7 @@ func TestFollowersClockDoesNotMatter(t *testing.T) {
 	index, _, err := n.appendAndWait(t.Context(), entry)
 	must(t, err)
 	c.agree(t, index)
-	if got, now := n.fsm.at.Load(), time.Now().UnixMilli(); got > now {
+	if got, now := n.fsm.Time().At, time.Now().UnixMilli(); got > now {
 		t.Errorf("got time %d in the log, want at most %d", got, now)
 	}
 }

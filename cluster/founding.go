@@ -168,7 +168,7 @@ func (n *Node) claim() *nodeport.Claim {
 // never stopped; only commands give the log a time. The node must have caught up, or its state
 // only seems empty.
 func (n *Node) checkClaim() error {
-	if n.fsm.at.Load() != 0 {
+	if n.fsm.Time().At != 0 {
 		return nil
 	}
 	c := n.claim()

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/praetor-engine/praetor/cluster/logentry"
-	"github.com/praetor-engine/praetor/internal/decision"
 )
 
 // Every build has a level: it can apply the commands up to that. The state has the highest level
@@ -13,7 +12,7 @@ import (
 // state, so the members need not be asked again.
 
 // Level returns the level of the state. No member has an older build.
-func (n *Node) Level() uint8 { return uint8(n.fsm.reached.Load()) }
+func (n *Node) Level() uint8 { return n.fsm.Level() }
 
 // checkLevel refuses a command that some member's build does not know.
 func (n *Node) checkLevel(ctx context.Context, command []byte) error {
@@ -21,7 +20,7 @@ func (n *Node) checkLevel(ctx context.Context, command []byte) error {
 		return nil
 	}
 	level := n.cfg.LevelOf(command)
-	if level <= logentry.FirstLevel || uint32(level) <= n.fsm.reached.Load() {
+	if level <= logentry.FirstLevel || level <= n.Level() {
 		return nil
 	}
 	least, err := n.MinLevel(ctx)
@@ -32,8 +31,4 @@ func (n *Node) checkLevel(ctx context.Context, command []byte) error {
 		return logentry.Unavailable(ReasonLevel, nil, "the write needs level %d, and a member's build has level %d; upgrade all nodes first", level, least)
 	}
 	return nil
-}
-
-func errLevel(what string, needs, has uint8) error {
-	return decision.Errorf(decision.KindInternal, "%s needs level %d, this build has level %d; start a build of the newer level", what, needs, has)
 }

@@ -35,7 +35,7 @@ func TestAnOlderBuildDoesNotRestoreANewerState(t *testing.T) {
 	cfg.Level = 3
 	n = open(t, cfg, &counter{})
 	ready(t, n)
-	if got := n.fsm.reached.Load(); got != 3 {
+	if got := n.Level(); got != 3 {
 		t.Errorf("the state has level %d after a restart, want 3", got)
 	}
 	shut(t, n)

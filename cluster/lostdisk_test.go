@@ -36,7 +36,7 @@ func (c *trio) introduced(t testing.TB) {
 	eventually(t, "all data known", func() bool {
 		for _, n := range c.nodes {
 			for _, cfg := range c.cfgs {
-				if !n.fsm.roster.Get(cfg.NodeID).Incarnation.Known() {
+				if !n.fsm.Roster().Get(cfg.NodeID).Incarnation.Known() {
 					return false
 				}
 			}

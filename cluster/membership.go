@@ -35,7 +35,7 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 	// request names the data that the id has now.
 	what := id
 	if n.Barrier(ctx) == nil {
-		if e := n.fsm.roster.Get(id); e.Status == members.Member && e.Incarnation.Known() {
+		if e := n.fsm.Roster().Get(id); e.Status == members.Member && e.Incarnation.Known() {
 			what = members.FormerKey(id, e.Incarnation)
 		}
 	}
@@ -106,7 +106,7 @@ func (n *Node) introduceJoiner(ctx context.Context, p Peer) error {
 		return &decision.Error{Kind: decision.KindUnavailable, Op: "cluster.Join", Err: err,
 			Msg: fmt.Sprintf("node %s cannot be reached at %s; start it, or correct its address", p.ID, p.Address)}
 	}
-	if e := n.fsm.roster.Get(p.ID); e.Incarnation == conn.Peer.Incarnation && e.Incarnation.Known() {
+	if e := n.fsm.Roster().Get(p.ID); e.Incarnation == conn.Peer.Incarnation && e.Incarnation.Known() {
 		return nil
 	}
 	return n.announce(ctx, p.ID, conn.Peer.Incarnation)
@@ -129,11 +129,11 @@ func (n *Node) announce(ctx context.Context, id string, i members.Incarnation) e
 // applies only to the membership that was read here.
 func (n *Node) addNonvoter(ctx context.Context, p Peer) error {
 	id, address := raft.ServerID(p.ID), raft.ServerAddress(p.Address)
-	seen := n.fsm.configured.Load() // before the membership; Raft's Index() is always 0
+	seen := n.fsm.Configured() // before the membership; Raft's Index() is always 0
 	servers := n.raft.GetConfiguration().Configuration().Servers
 	at := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == id })
 	if at < 0 {
-		if n.fsm.roster.Get(p.ID).Status == members.Member {
+		if n.fsm.Roster().Get(p.ID).Status == members.Member {
 			return logentry.Retry(nil, "node %s is being removed", p.ID)
 		}
 		err := n.change(ctx, "add "+p.ID, func() raft.Future { return n.raft.AddNonvoter(id, address, seen, n.cfg.WriteTimeout) })
@@ -215,7 +215,7 @@ func (n *Node) promote(ctx context.Context, p Peer) error {
 	defer tick.Stop()
 	var seen uint64
 	for {
-		seen = n.fsm.configured.Load()
+		seen = n.fsm.Configured()
 		s, ok := n.server(p.ID)
 		switch {
 		case !n.IsLeader():
@@ -252,7 +252,7 @@ func (n *Node) leadRemove(ctx context.Context, what string) error {
 	}
 	id, _, _ := strings.Cut(what, "~")
 	s, ok := n.server(id)
-	e := n.fsm.roster.Get(id)
+	e := n.fsm.Roster().Get(id)
 	switch {
 	case !ok && e.Status == members.Removed, what != id && what != members.FormerKey(id, e.Incarnation):
 		return nil
@@ -343,7 +343,7 @@ var errRemoved = errors.New("no longer a member")
 // memberRemoved is called for every removal, on the apply goroutine. A node whose id came back
 // also applies the removal of the id's former data.
 func (n *Node) memberRemoved(id string) {
-	if id == n.cfg.NodeID && n.fsm.roster.Check(id, n.dir.Owner.Incarnation) != members.RemovedData {
+	if id == n.cfg.NodeID && n.fsm.Roster().Check(id, n.dir.Owner.Incarnation) != members.RemovedData {
 		return // earlier data with this id
 	}
 	n.log.Info().Str("member", id).Msg("node removed from the cluster")
@@ -354,7 +354,7 @@ func (n *Node) memberRemoved(id string) {
 
 // checkData says whether a node with this incarnation may be a member under id.
 func (n *Node) checkData(id string, i members.Incarnation) members.Verdict {
-	return n.dir.Log.Roster.Check(id, i, &n.fsm.roster)
+	return n.dir.Log.Roster.Check(id, i, n.fsm.Roster())
 }
 
 // refusedAsRemoved is called when a member refuses this node as removed: the entry that removes
@@ -369,8 +369,8 @@ func (n *Node) refusedAsRemoved(r *nodeport.RefusedError) {
 // From then on it does not vote for a candidate whose log ends before that entry, and so not
 // for one that lacks what the id had acknowledged with other data.
 func (n *Node) rosterChanged() error {
-	n.dir.Log.Roster.Restored(n.fsm.index, n.fsm.roster.All())
-	if !n.dir.Owner.NoVote.Load() || n.fsm.roster.Get(n.cfg.NodeID).Incarnation != n.dir.Owner.Incarnation {
+	n.dir.Log.Roster.Restored(n.fsm.Index(), n.fsm.Roster().All())
+	if !n.dir.Owner.NoVote.Load() || n.fsm.Roster().Get(n.cfg.NodeID).Incarnation != n.dir.Owner.Incarnation {
 		return nil
 	}
 	return n.dir.Owner.Accept(members.ClusterID{})
@@ -417,13 +417,13 @@ func (n *Node) checkMembership(ctx context.Context) {
 	switch {
 	case n.empty() && len(n.cfg.Peers) > 1:
 		n.found(ctx)
-	case !in && n.fsm.roster.Get(n.cfg.NodeID).Status == members.Member: // it is being removed
+	case !in && n.fsm.Roster().Get(n.cfg.NodeID).Status == members.Member: // it is being removed
 		n.probe(ctx)
 	case !joined && (len(n.cfg.Join) > 0 || len(n.cfg.Peers) > 1):
 		n.askToJoin(ctx, !n.cfg.JoinNonvoter)
 	case in && n.advertised() != "" && string(me.Address) != n.advertised(): // it has moved
 		n.askToJoin(ctx, me.Suffrage == raft.Voter)
-	case in && !n.fsm.roster.Get(n.cfg.NodeID).Incarnation.Known() && !n.Stale():
+	case in && !n.fsm.Roster().Get(n.cfg.NodeID).Incarnation.Known() && !n.Stale():
 		err := n.announce(ctx, n.cfg.NodeID, n.dir.Owner.Incarnation)
 		if decision.KindOf(err) == decision.KindConflict {
 			n.fail(fmt.Errorf("%w: %w", errRemoved, err))

@@ -237,7 +237,7 @@ func TestReadyNodesAreNoted(t *testing.T) {
 	c.start(t, 0, 1, 2)
 	for i, n := range c.nodes {
 		ready(t, n)
-		if got := n.fsm.roster.Get(c.cfgs[i].NodeID).Incarnation; got != n.dir.Owner.Incarnation {
+		if got := n.fsm.Roster().Get(c.cfgs[i].NodeID).Incarnation; got != n.dir.Owner.Incarnation {
 			t.Errorf("%s is ready, and the log has %v for its data, want %v", c.cfgs[i].NodeID, got, n.dir.Owner.Incarnation)
 		}
 	}
@@ -342,7 +342,7 @@ func TestChangeOfAnOldMembership(t *testing.T) {
 	c.start(t, 0, 1, 2)
 	n := c.nodes[c.leader(t)]
 	out := c.cfgs[(c.leader(t)+1)%3]
-	seen := n.fsm.configured.Load()
+	seen := n.fsm.Configured()
 	removeNode(t, n, out.NodeID)
 	err := n.change(t.Context(), "add it", func() raft.Future {
 		return n.raft.AddVoter(raft.ServerID(out.NodeID), raft.ServerAddress(out.Listen), seen, 0)

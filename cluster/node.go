@@ -13,6 +13,7 @@ import (
 
 	"github.com/praetor-engine/praetor/cluster/commit"
 	"github.com/praetor-engine/praetor/cluster/datadir"
+	"github.com/praetor-engine/praetor/cluster/fsm"
 	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/cluster/nodeport"
 	"github.com/praetor-engine/praetor/cluster/witness"
@@ -30,7 +31,7 @@ type Node struct {
 	net          *nodeport.RaftTransport // nil: a node alone without a port
 	certificates *certificate.Source     // of the node port; nil: none
 	links        *nodeport.Links         // to the others; nil: without a port
-	fsm          *fsm
+	fsm          *fsm.FSM
 	visible      *commit.Visibility
 	queue        *commit.Queue
 	clock        *logClock
@@ -90,10 +91,10 @@ func Open(cfg Config, m Machine, log zerolog.Logger) (*Node, error) {
 	n.queue = commit.NewQueue(cfg.groupCommit(), theLog{n}, n.stop)
 	n.unconfirmed = commit.NewUnconfirmed(cfg.WriteTimeout, func(index uint64) error { return n.visible.Wait(context.Background(), index) })
 	n.marks.verify = n.verifyMark
-	n.fsm = &fsm{
-		machine: m, level: cfg.Level, visible: n.visible, unconfirmed: n.unconfirmed, removed: n.memberRemoved, changed: n.rosterChanged,
-		fail: n.fail, failed: n.Err, due: n.snapshotDue, progress: n.cfg.Progress, monotonic: n.clock.monotonic,
-	}
+	n.fsm = fsm.New(fsm.Config{
+		Machine: m, Level: cfg.Level, Visible: n.visible, Unconfirmed: n.unconfirmed, Removed: n.memberRemoved, RosterChanged: n.rosterChanged,
+		Fail: n.fail, Failed: n.Err, Applied: n.snapshotDue, Progress: n.cfg.Progress, Monotonic: n.clock.monotonic,
+	})
 	from, err := n.openStores()
 	if err == nil {
 		err = n.start(from, m)
@@ -156,7 +157,7 @@ func (n *Node) Snapshot(ctx context.Context) error {
 	if err := n.Err(); err != nil {
 		return err
 	}
-	if n.fsm.entries.Load() == 0 {
+	if n.fsm.SinceSnapshot().Entries == 0 {
 		return nil
 	}
 	if n.full.is.Load() { // Raft waits for room, and would not answer before

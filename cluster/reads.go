@@ -103,7 +103,7 @@ func (n *Node) verifyMark() (readMark, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), n.cfg.WriteTimeout)
 	defer cancel()
-	if n.fsm.term.Load() < term {
+	if n.fsm.Term() < term {
 		index, err := n.sync(ctx)
 		return readMark{term, index}, err
 	}

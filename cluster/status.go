@@ -76,7 +76,7 @@ func (n *Node) Status() Status {
 		LastIndex: n.raft.LastIndex(), CommitIndex: n.raft.CommitIndex(), AppliedIndex: n.AppliedIndex(),
 		HighWater: n.dir.HighWater.Index(), LastContact: -1,
 		DiskFull:  n.full.is.Load(),
-		ClockSkew: millis(n.clock.skew.Load()), ClockSteps: millis(n.fsm.steps.Load()),
+		ClockSkew: millis(n.clock.skew.Load()), ClockSteps: millis(n.fsm.Time().Steps),
 		LeaderChanges: n.leaderChanges.Load(), LogWrites: n.logWrites.Read(), Commits: n.commits.Read(),
 	}
 	for _, m := range n.raft.GetConfiguration().Configuration().Servers {
@@ -182,7 +182,7 @@ func (n *Node) Serving() error {
 // node was removed before that, its id could never come back: no member could distinguish new
 // data from the old.
 func (n *Node) recorded() bool {
-	return n.fsm.roster.Get(n.cfg.NodeID).Incarnation.Known() || len(n.raft.GetConfiguration().Configuration().Servers) < 2
+	return n.fsm.Roster().Get(n.cfg.NodeID).Incarnation.Known() || len(n.raft.GetConfiguration().Configuration().Servers) < 2
 }
 
 // waitsFor is why this node is not a member yet, as the end of a message.

@@ -79,6 +79,7 @@ var may = map[string][]string{
 	"cluster/logstore":             {"internal/durable", "cluster/logentry", "cluster/members", "internal/decision"},
 	"cluster/nodeport":             {"cluster/logentry", "cluster/members", "internal/certificate", "internal/decision", "internal/wire"},
 	"cluster/commit":               {"cluster/logentry", "internal/decision"},
+	"cluster/fsm":                  {"cluster/commit", "cluster/datadir", "cluster/logentry", "cluster/logstore", "cluster/logtime", "cluster/members", "internal/decision", "snapshot"},
 	"cluster/datadir":              {"internal/durable", "cluster/logentry", "cluster/logstore", "cluster/members", "cluster/witness", "internal/decision", "internal/wire", "snapshot"},
 	"actors":                       {"internal/attribution", "internal/decision", "internal/evidence", "internal/learn", "internal/learn/types", "internal/optimization"},
 	// What a client may set of a model, and what learners make of it.
@@ -201,7 +202,7 @@ var alone = []struct {
 	packages        []string
 }{
 	{"github.com/asynkron/protoactor-go", "the actor library is behind package actors", []string{"actors"}},
-	{"github.com/hashicorp/raft", "the log library is behind package cluster; bench compares with it", []string{"cluster", "cluster/datadir", "cluster/logstore", "cluster/nodeport", "bench/rawraft"}},
+	{"github.com/hashicorp/raft", "the log library is behind package cluster; bench compares with it", []string{"cluster", "cluster/datadir", "cluster/fsm", "cluster/logstore", "cluster/nodeport", "bench/rawraft"}},
 	{"go.etcd.io/bbolt", "the log's file is behind package logstore; bench compares with it", []string{"cluster/logstore", "bench/rawraft"}},
 	{"github.com/cockroachdb/pebble", "the storage library is behind packages history and summaries; bench fills a node with it", []string{"internal/history", "internal/summaries", "bench/customers"}},
 	{"github.com/valyala/fasthttp", "the HTTP library is behind package httpapi; bench compares with it", []string{"httpapi", "bench", "bench/"}},

@@ -1,4 +1,4 @@
-package cluster
+package fsm
 
 import (
 	"errors"
@@ -56,11 +56,11 @@ func replay(logs *logstore.Store, m Machine) (uint64, error) {
 	}
 	stop := make(chan struct{})
 	defer close(stop)
-	f := &fsm{
-		machine: m, level: math.MaxUint8, visible: commit.NewVisibility(stop),
-		fail: func(error) {}, failed: func() error { return nil }, due: func() {},
-	}
-	go f.visible.Run()
+	f := New(Config{
+		Machine: m, Level: math.MaxUint8, Visible: commit.NewVisibility(stop),
+		Fail: func(error) {}, Failed: func() error { return nil }, Applied: func() {},
+	})
+	go f.cfg.Visible.Run()
 	for i := uint64(1); i <= last; i++ {
 		var l raft.Log
 		if err := logs.Read(i, &l); err != nil {
@@ -73,6 +73,6 @@ func replay(logs *logstore.Store, m Machine) (uint64, error) {
 			return f.index, r.err
 		}
 	}
-	f.visible.Drain()
+	f.cfg.Visible.Drain()
 	return f.index, nil
 }

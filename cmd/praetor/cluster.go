@@ -5,14 +5,12 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"strings"
 	"time"
-
-	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/cluster"
+	"github.com/praetor-engine/praetor/cmd/praetor/internal/node"
 	"github.com/praetor-engine/praetor/internal/app"
 	"github.com/praetor-engine/praetor/internal/doctor"
 )
@@ -22,8 +20,8 @@ type clusterCommands struct {
 	Join     clusterJoin     `cmd:"" help:"Make a running node a member."`
 	Remove   clusterRemove   `cmd:"" help:"Take a node out of the cluster; its data cannot come back, its id can."`
 	Transfer clusterTransfer `cmd:"" help:"Hand the leadership to another voter."`
-	Recover  clusterRecover  `cmd:"" help:"Make a new cluster of the one node whose disk is left, when those of a majority are lost."`
-	Certs    clusterCerts    `cmd:"" help:"Make a private CA and certificates of nodes, for tests and small set-ups."`
+	Recover  node.Recover    `cmd:"" help:"Make a new cluster of the one node whose disk is left, when those of a majority are lost."`
+	Certs    node.Certs      `cmd:"" help:"Make a private CA and certificates of nodes, for tests and small set-ups."`
 }
 
 // showCluster shows what a call returned.
@@ -141,43 +139,4 @@ type clusterTransfer struct {
 func (c *clusterTransfer) Run(ctx limited, env *environment, engine *client.Client) error {
 	s, err := engine.Cluster.TransferLeadership(ctx, c.ID)
 	return c.showCluster(env, s, err)
-}
-
-type clusterRecover struct {
-	Data string `env:"PRAETOR_DATA" default:"./data" type:"path" help:"Data directory of the stopped node (${env}; ${default})."`
-	Yes  bool   `help:"Do it; without this flag, only say what would be done."`
-}
-
-func (c *clusterRecover) Run(env *environment) error {
-	r, err := app.Recover(c.Data, !c.Yes, zerolog.New(os.Stderr))
-	if err != nil {
-		return err
-	}
-	lost := strings.Join(r.Removed, ", ")
-	fmt.Fprintf(env.out, "node %s has everything up to log index %d of term %d; its cluster has %s too\n", r.NodeID, r.Index, r.Term, lost)
-	if !c.Yes {
-		fmt.Fprintf(env.out, "With --yes it becomes the only member. Do it on one node alone, the one with the highest term and index, and only if most of the disks are lost for good.\n")
-		return nil
-	}
-	fmt.Fprintf(env.out, "It is the only member now: start it. Then start %s with empty data directories, and they join.\n", lost)
-	return nil
-}
-
-type clusterCerts struct {
-	Dir   string        `arg:"" type:"path" help:"Directory of the files; ca.pem and ca-key.pem there are used when they exist."`
-	Nodes []string      `arg:"" help:"The nodes' ids."`
-	For   time.Duration `default:"8760h" help:"How long the certificates are valid (${default})."`
-}
-
-// Run writes ca.pem, ca-key.pem, and for each node ID.pem and ID-key.pem. What
-// is there already is not replaced.
-func (c *clusterCerts) Run(env *environment) error {
-	if err := cluster.WriteCertificates(c.Dir, c.Nodes, c.For); err != nil {
-		return err
-	}
-	fmt.Fprintf(env.out, "%s: ca.pem for every node, and for each its certificate and key; ca-key.pem is the key to the cluster, keep it away from the nodes\n\n", c.Dir)
-	for _, id := range c.Nodes {
-		fmt.Fprintf(env.out, "  praetor serve --node-id %[2]s --node-tls-ca %[1]s/ca.pem --node-tls-cert %[1]s/%[2]s.pem --node-tls-key %[1]s/%[2]s-key.pem …\n", c.Dir, id)
-	}
-	return nil
 }

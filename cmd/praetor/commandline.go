@@ -7,13 +7,14 @@ import (
 	"syscall"
 
 	"github.com/praetor-engine/praetor/client"
+	"github.com/praetor-engine/praetor/cmd/praetor/internal/node"
 	"github.com/praetor-engine/praetor/internal/demo"
 )
 
 // commandLine is every command. A flag wins over its environment variable, that
 // over the default.
 type commandLine struct {
-	Serve         serveCommand          `cmd:"" help:"Run a node of the engine."`
+	Serve         node.Serve            `cmd:"" help:"Run a node of the engine."`
 	Demo          demoCommand           `cmd:"" help:"Play a market whose truth is known, or a file, and watch the models learn."`
 	Models        modelsCommands        `cmd:"" help:"List, show, train, promote, import and export models."`
 	Families      familiesCommands      `cmd:"" help:"List and show the families that models compete in."`
@@ -48,6 +49,17 @@ type environment struct {
 	out, err io.Writer
 	start    demo.Starter // starts an engine for the demo; nil: none can be
 	unknown  []string     // environment variables that look like settings and are none
+}
+
+// startEngine starts the engine of the demo.
+var startEngine demo.Starter = node.StartDemo
+
+// forNode returns the environment as the commands of package node take it.
+func (e *environment) forNode() *node.Environment {
+	return &node.Environment{
+		Out: e.out, Err: e.err, Version: buildVersion(), Unknown: e.unknown,
+		PrintJSON: func(v any) error { return printJSON(e.out, v) },
+	}
 }
 
 // explain adds to an error what to do about it, where that is known.

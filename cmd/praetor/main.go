@@ -52,7 +52,7 @@ func run(ctx context.Context, args []string, env *environment) int {
 		fmt.Fprintf(env.err, "praetor: %v\nTry praetor --help.\n", err)
 		return exitUsage
 	}
-	if err := command.Run(); err != nil {
+	if err := command.Run(env.forNode()); err != nil {
 		fmt.Fprintln(env.err, "praetor:", explain(err))
 		return exitFailed
 	}

@@ -1,138 +1,113 @@
 package main
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"math"
 	"os"
-	"text/tabwriter"
+	"path/filepath"
 	"time"
 
-	"github.com/rs/zerolog"
-
-	"github.com/praetor-engine/praetor/cluster/datadir"
-	logcommand "github.com/praetor-engine/praetor/internal/command"
-	"github.com/praetor-engine/praetor/internal/machine"
-	"github.com/praetor-engine/praetor/internal/objectstore"
-	"github.com/praetor-engine/praetor/internal/state"
+	"github.com/praetor-engine/praetor/client"
+	"github.com/praetor-engine/praetor/cmd/praetor/internal/node"
+	"github.com/praetor-engine/praetor/internal/durable"
 	"github.com/praetor-engine/praetor/snapshot"
 )
 
 type snapshotCommands struct {
-	Inspect inspectCommand `cmd:"" help:"Show what a snapshot, or every snapshot of a data directory, holds."`
-	Save    saveCommand    `cmd:"" help:"Write a backup of a running node to a file (with the operator's key)."`
-	List    backupsCommand `cmd:"" help:"List the backups in a directory or a bucket."`
-	Restore restoreCommand `cmd:"" help:"Make the data directory of a new cluster's node from a backup."`
-	Verify  verifyCommand  `cmd:"" help:"Check every file of a snapshot, of every snapshot of a data directory, or of a backup, against its checksum, and load every model."`
-	Replay  replayCommand  `cmd:"" help:"Apply a stopped node's whole log to an empty engine and print the digest of every model."`
+	Inspect node.Inspect `cmd:"" help:"Show what a snapshot, or every snapshot of a data directory, holds."`
+	Save    saveCommand  `cmd:"" help:"Write a backup of a running node to a file (with the operator's key)."`
+	List    node.Backups `cmd:"" help:"List the backups in a directory or a bucket."`
+	Restore node.Restore `cmd:"" help:"Make the data directory of a new cluster's node from a backup."`
+	Verify  node.Verify  `cmd:"" help:"Check every file of a snapshot, of every snapshot of a data directory, or of a backup, against its checksum, and load every model."`
+	Replay  node.Replay  `cmd:"" help:"Apply a stopped node's whole log to an empty engine and print the digest of every model."`
 }
 
-type inspectCommand struct {
-	Path string `arg:"" help:"A snapshot, a data directory, or a backup, also s3://BUCKET/NAME."`
+type saveCommand struct {
+	target `embed:""`
+	File   string `arg:"" type:"path" help:"The file to write; it must not be there yet."`
 }
 
-func (c *inspectCommand) Run(ctx context.Context, env *environment) error {
-	if isBackup(c.Path) {
-		m, err := readBackup(ctx, c.Path, snapshot.InspectStream)
-		if err != nil {
-			return err
-		}
-		return printManifest(env.out, c.Path, m)
-	}
-	dirs, err := snapshot.Find(c.Path)
+// Run writes the backup under another name first, so that its own stands for a
+// whole one. What arrived whole is never deleted.
+func (c *saveCommand) Run(ctx context.Context, env *environment) error {
+	engine, err := c.operator()
 	if err != nil {
 		return err
 	}
-	for i, dir := range dirs {
-		m, err := snapshot.Inspect(dir)
-		if err != nil {
-			return err
-		}
-		if i > 0 {
-			fmt.Fprintln(env.out)
-		}
-		if err := printManifest(env.out, dir, m); err != nil {
-			return err
-		}
+	defer engine.Close()
+	if _, err := os.Stat(c.File); err == nil {
+		return fmt.Errorf("%s is there already", c.File)
 	}
-	return nil
-}
-
-func printManifest(out io.Writer, path string, m *snapshot.Manifest) error {
-	fmt.Fprintf(out, "%s\n  term %d, index %d, created %s, %d bytes\n", path, m.Term, m.Index,
-		time.UnixMilli(m.CreatedMS).UTC().Format(time.RFC3339), m.Size())
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	for _, f := range m.Files {
-		fmt.Fprintf(w, "  %s\t%d bytes\tcrc32c %08x\n", f.Name, f.Size, f.CRC32C)
-	}
-	return w.Flush()
-}
-
-// isBackup says whether a path is a file or in a bucket, as backups are; snapshots are directories.
-func isBackup(path string) bool {
-	if objectstore.IsBucket(path) {
-		return true
-	}
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
-}
-
-type verifyCommand struct {
-	Path string `arg:"" help:"A snapshot, a data directory, or a backup, also s3://BUCKET/NAME."`
-}
-
-// Run checks the files; the first damaged snapshot is the error.
-func (c *verifyCommand) Run(ctx context.Context, env *environment) error {
-	if isBackup(c.Path) {
-		return verifyBackup(ctx, env, c.Path)
-	}
-	dirs, err := snapshot.Find(c.Path)
+	part, err := os.CreateTemp(filepath.Dir(c.File), filepath.Base(c.File)+".*.part")
 	if err != nil {
 		return err
 	}
-	for _, dir := range dirs {
-		if err := snapshot.Verify(dir); err != nil {
-			return err
-		}
-		if err := checkSnapshot(dir, checkState); err != nil {
-			return fmt.Errorf("%s: every file is as written, but %w", dir, err)
-		}
-		fmt.Fprintf(env.out, "%s: every file is as written, every model can be loaded\n", dir)
-	}
-	return nil
-}
-
-// sections reads the sections of a snapshot or a backup.
-type sections = func(name string) (string, error)
-
-func checkSnapshot(dir string, check func(sections) error) error {
-	src, err := snapshot.OpenDir(dir)
+	var index uint64
+	var stale bool
+	m, err := receiveBackup(ctx, engine, part, c.Timeout, client.AppliedIndex(&index), client.Stale(&stale))
 	if err != nil {
-		return err
+		return errors.Join(err, os.Remove(part.Name()))
 	}
-	return errors.Join(check(state.Sections(src)), src.Close())
-}
-
-// checkState says why a node of this build could not start from a snapshot, or serve a model of it.
-func checkState(read sections) error {
-	if err := checkLevel(read); err != nil {
-		return err
+	// A link, unlike a rename, takes the place of no other file.
+	err = os.Link(part.Name(), c.File)
+	switch {
+	case errors.Is(err, fs.ErrExist):
+		return fmt.Errorf("%s is there by now; the backup is whole and stays in %s", c.File, part.Name())
+	case err == nil:
+		err = os.Remove(part.Name())
+	default: // a file system without links
+		err = os.Rename(part.Name(), c.File)
 	}
-	return state.CheckModels(read)
-}
-
-func checkLevel(read sections) error { return datadir.CheckLevel(read, logcommand.Level) }
-
-type replayCommand struct {
-	Data string `arg:"" type:"path" help:"The data directory of a node that is stopped."`
-}
-
-// Run replays and prints the digest as JSON, in the shape of the API's.
-func (c *replayCommand) Run(ctx context.Context, env *environment) error {
-	d, err := machine.Replay(ctx, c.Data, zerolog.New(env.err).Level(zerolog.WarnLevel))
 	if err != nil {
-		return err
+		return fmt.Errorf("the backup is whole, in %s: %w", part.Name(), err)
 	}
-	return printJSON(env.out, d)
+	if err := durable.SyncDir(filepath.Dir(c.File)); err != nil {
+		return fmt.Errorf("the backup is whole, in %s, but a power cut may lose it: %w", c.File, err)
+	}
+	if stale {
+		return fmt.Errorf("the backup is whole, in %s, but it may lack acknowledged writes: it ends at log index %d, and its node knows no leader. If another node does, save a backup there", c.File, index)
+	}
+	saved := map[string]any{"file": c.File, "index": index, "bytes": m.Size()}
+	return c.print(env, saved, "%s: everything up to log index %d, %d bytes, every file as written\n", c.File, index, m.Size())
+}
+
+// receiveBackup writes a backup to f, which it closes, and reads it again to check
+// it. A large backup takes long, so patience is for each wait; 0 is no limit.
+func receiveBackup(ctx context.Context, engine *client.Client, f *os.File, patience time.Duration, opts ...client.Option) (m *snapshot.Manifest, err error) {
+	defer func() { err = errors.Join(err, f.Close()) }()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	patience = cmp.Or(max(patience, 0), math.MaxInt64)
+	idle := time.AfterFunc(patience, func() {
+		cancel(fmt.Errorf("the node sent nothing for %v; raise --timeout if it is only slow", patience))
+	})
+	defer idle.Stop()
+	if err := engine.Cluster.Backup(ctx, watchedWriter{f, idle, patience}, opts...); err != nil {
+		return nil, cmp.Or(context.Cause(ctx), err)
+	}
+	if err := f.Sync(); err != nil {
+		return nil, err
+	}
+	if _, err := f.Seek(0, io.SeekStart); err != nil {
+		return nil, err
+	}
+	return snapshot.VerifyStream(bufio.NewReaderSize(f, 1<<20), nil)
+}
+
+// watchedWriter starts a timer again after each write.
+type watchedWriter struct {
+	to       io.Writer
+	idle     *time.Timer
+	patience time.Duration
+}
+
+func (w watchedWriter) Write(p []byte) (int, error) {
+	defer w.idle.Reset(w.patience)
+	return w.to.Write(p)
 }

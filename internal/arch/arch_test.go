@@ -162,7 +162,8 @@ var may = map[string][]string{
 	"internal/moving":           {"client"},
 	"internal/completion":       {},
 	"internal/evaluate/offline": {"internal/decision", "internal/engine/registry", "internal/evaluate", "internal/evaluate/logged"},
-	"cmd/praetor":               {"internal/durable", "client", "internal/assistant", "internal/completion", "internal/doctor", "internal/importing", "internal/moving", "internal/evaluate/", "cluster", "cluster/datadir", "snapshot", "internal/app", "internal/command", "internal/decision", "internal/demo", "internal/engine/core", "internal/engine/registry", "internal/machine", "internal/evaluate", "internal/historyfile", "internal/lakerows", "internal/objectstore", "internal/state"},
+	"cmd/praetor":               {"client", "cluster", "cmd/praetor/internal/node", "snapshot", "internal/app", "internal/assistant", "internal/completion", "internal/decision", "internal/demo", "internal/doctor", "internal/durable", "internal/engine/registry", "internal/evaluate", "internal/evaluate/", "internal/historyfile", "internal/importing", "internal/lakerows", "internal/moving", "internal/objectstore"},
+	"cmd/praetor/internal/node": {"cluster", "cluster/datadir", "snapshot", "internal/app", "internal/command", "internal/demo", "internal/engine/core", "internal/machine", "internal/objectstore", "internal/state"},
 	"internal/arch":             {},
 	"bench":                     {"bench/chart", "bench/generator", "bench/nodes", "bench/peers", "bench/rawraft", "bench/results", "cluster", "httpapi", "internal/app", "client", "internal/decision", "internal/engine", "internal/machine", "internal/simulator", "snapshot"},
 	// What looks at nodes from outside knows nothing of what is in them.
@@ -213,7 +214,7 @@ var alone = []struct {
 	{"github.com/robfig/cron", "schedules are the business of package modelconfig", []string{"internal/modelconfig"}},
 	{"github.com/anishathalye/porcupine", "histories are checked from outside", []string{"bench/chaos", "bench/chaos/"}},
 	{"go.opentelemetry.io/otel", "traces are behind package trace", []string{"internal/trace"}},
-	{"github.com/alecthomas/kong", "flags are the command's business", []string{"cmd/praetor", "internal/completion", "internal/app", "bench/"}},
+	{"github.com/alecthomas/kong", "flags are the command's business", []string{"cmd/praetor", "cmd/praetor/internal/node", "internal/completion", "internal/app", "bench/"}},
 }
 
 type goPackage struct {

@@ -1,4 +1,4 @@
-package main
+package node
 
 import (
 	"context"
@@ -14,9 +14,9 @@ import (
 // demoShutdown bounds the stop of the demo's own engine.
 const demoShutdown = 20 * time.Second
 
-// startEngine starts the engine that the demo plays against unless --url names
+// StartDemo starts the engine that the demo plays against unless --url names
 // one: on a free port, with its data in a temporary directory.
-func startEngine(ctx context.Context) (url, key string, stop func() error, err error) {
+func StartDemo(ctx context.Context) (url, key string, stop func() error, err error) {
 	dir, err := os.MkdirTemp("", "praetor-demo-")
 	if err != nil {
 		return "", "", nil, err

@@ -1,4 +1,4 @@
-package main
+package node
 
 import (
 	"context"
@@ -17,17 +17,18 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/core"
 )
 
-type serveCommand struct {
+// Serve runs a node.
+type Serve struct {
 	app.Config `embed:""`
 	Shop       bool `env:"PRAETOR_SHOP" help:"With --dev: give the demo tenant 28 days of a shop to look at, once (${env})."`
 }
 
 // Run serves until the process is told to stop, or the node stops by itself.
-func (c *serveCommand) Run(ctx context.Context, env *environment) error {
-	log := newLogger(env.err, c.LogLevel, c.LogFormat)
-	c.Version = buildVersion()
-	if len(env.unknown) > 0 {
-		log.Warn().Strs("variables", env.unknown).Msg("these environment variables are no settings and have no effect; praetor serve --help has all settings")
+func (c *Serve) Run(ctx context.Context, env *Environment) error {
+	log := newLogger(env.Err, c.LogLevel, c.LogFormat)
+	c.Version = env.Version
+	if len(env.Unknown) > 0 {
+		log.Warn().Strs("variables", env.Unknown).Msg("these environment variables are no settings and have no effect; praetor serve --help has all settings")
 	}
 	limitMemory(c.MaxMemory)
 	hangups := make(chan os.Signal, 1) // would end the process otherwise
@@ -37,14 +38,14 @@ func (c *serveCommand) Run(ctx context.Context, env *environment) error {
 	if err != nil {
 		return err
 	}
-	log.Info().Str("url", a.URL()).Str("data", c.Data).Str("node", c.NodeID).Str("version", buildVersion()).Msg("praetor is up")
+	log.Info().Str("url", a.URL()).Str("data", c.Data).Str("node", c.NodeID).Str("version", env.Version).Msg("praetor is up")
 	if c.Dev {
 		if c.Shop {
 			if err := demo.Shop(ctx, a.URL(), a.DevKey); err != nil {
 				log.Warn().Err(err).Msg("the demo tenant has no shop, or a part of it")
 			}
 		}
-		printWelcome(env.out, a)
+		printWelcome(env.Out, a)
 	}
 	go func() {
 		for {

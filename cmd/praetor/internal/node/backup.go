@@ -1,113 +1,23 @@
-package main
+package node
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"math"
 	"os"
-	"path/filepath"
 	"strings"
 	"text/tabwriter"
 	"time"
 
-	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/cluster/datadir"
 	"github.com/praetor-engine/praetor/internal/app"
-	"github.com/praetor-engine/praetor/internal/durable"
 	"github.com/praetor-engine/praetor/internal/objectstore"
 	"github.com/praetor-engine/praetor/internal/state"
 	"github.com/praetor-engine/praetor/snapshot"
 )
-
-type saveCommand struct {
-	target `embed:""`
-	File   string `arg:"" type:"path" help:"The file to write; it must not be there yet."`
-}
-
-// Run writes the backup under another name first, so that its own stands for a
-// whole one. What arrived whole is never deleted.
-func (c *saveCommand) Run(ctx context.Context, env *environment) error {
-	engine, err := c.operator()
-	if err != nil {
-		return err
-	}
-	defer engine.Close()
-	if _, err := os.Stat(c.File); err == nil {
-		return fmt.Errorf("%s is there already", c.File)
-	}
-	part, err := os.CreateTemp(filepath.Dir(c.File), filepath.Base(c.File)+".*.part")
-	if err != nil {
-		return err
-	}
-	var index uint64
-	var stale bool
-	m, err := receiveBackup(ctx, engine, part, c.Timeout, client.AppliedIndex(&index), client.Stale(&stale))
-	if err != nil {
-		return errors.Join(err, os.Remove(part.Name()))
-	}
-	// A link, unlike a rename, takes the place of no other file.
-	err = os.Link(part.Name(), c.File)
-	switch {
-	case errors.Is(err, fs.ErrExist):
-		return fmt.Errorf("%s is there by now; the backup is whole and stays in %s", c.File, part.Name())
-	case err == nil:
-		err = os.Remove(part.Name())
-	default: // a file system without links
-		err = os.Rename(part.Name(), c.File)
-	}
-	if err != nil {
-		return fmt.Errorf("the backup is whole, in %s: %w", part.Name(), err)
-	}
-	if err := durable.SyncDir(filepath.Dir(c.File)); err != nil {
-		return fmt.Errorf("the backup is whole, in %s, but a power cut may lose it: %w", c.File, err)
-	}
-	if stale {
-		return fmt.Errorf("the backup is whole, in %s, but it may lack acknowledged writes: it ends at log index %d, and its node knows no leader. If another node does, save a backup there", c.File, index)
-	}
-	saved := map[string]any{"file": c.File, "index": index, "bytes": m.Size()}
-	return c.print(env, saved, "%s: everything up to log index %d, %d bytes, every file as written\n", c.File, index, m.Size())
-}
-
-// receiveBackup writes a backup to f, which it closes, and reads it again to check
-// it. A large backup takes long, so patience is for each wait; 0 is no limit.
-func receiveBackup(ctx context.Context, engine *client.Client, f *os.File, patience time.Duration, opts ...client.Option) (m *snapshot.Manifest, err error) {
-	defer func() { err = errors.Join(err, f.Close()) }()
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	patience = cmp.Or(max(patience, 0), math.MaxInt64)
-	idle := time.AfterFunc(patience, func() {
-		cancel(fmt.Errorf("the node sent nothing for %v; raise --timeout if it is only slow", patience))
-	})
-	defer idle.Stop()
-	if err := engine.Cluster.Backup(ctx, watchedWriter{f, idle, patience}, opts...); err != nil {
-		return nil, cmp.Or(context.Cause(ctx), err)
-	}
-	if err := f.Sync(); err != nil {
-		return nil, err
-	}
-	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return nil, err
-	}
-	return snapshot.VerifyStream(bufio.NewReaderSize(f, 1<<20), nil)
-}
-
-// watchedWriter starts a timer again after each write.
-type watchedWriter struct {
-	to       io.Writer
-	idle     *time.Timer
-	patience time.Duration
-}
-
-func (w watchedWriter) Write(p []byte) (int, error) {
-	defer w.idle.Reset(w.patience)
-	return w.to.Write(p)
-}
 
 // openBackup opens a file, or an object of a bucket.
 func openBackup(ctx context.Context, location string) (io.ReadCloser, error) {
@@ -135,7 +45,7 @@ func readBackup(ctx context.Context, location string, read func(io.Reader) (*sna
 	return m, nil
 }
 
-func verifyBackup(ctx context.Context, env *environment, path string) error {
+func verifyBackup(ctx context.Context, env *Environment, path string) error {
 	read, copies := map[string]*strings.Builder{}, map[string]io.Writer{}
 	for _, name := range append(state.ModelSections[:], datadir.LevelSection) {
 		read[name] = new(strings.Builder)
@@ -148,11 +58,12 @@ func verifyBackup(ctx context.Context, env *environment, path string) error {
 	if err := checkState(func(name string) (string, error) { return read[name].String(), nil }); err != nil {
 		return fmt.Errorf("%s: every file as written, but %w", path, err)
 	}
-	fmt.Fprintf(env.out, "%s: term %d, index %d, %d bytes, every file as written, every model can be loaded\n", path, m.Term, m.Index, m.Size())
+	fmt.Fprintf(env.Out, "%s: term %d, index %d, %d bytes, every file as written, every model can be loaded\n", path, m.Term, m.Index, m.Size())
 	return nil
 }
 
-type restoreCommand struct {
+// Restore makes a data directory from a backup.
+type Restore struct {
 	File    string   `arg:"" help:"The backup, a file or s3://BUCKET/NAME."`
 	Data    string   `env:"PRAETOR_DATA" default:"./data" type:"path" help:"The node's data directory, empty or absent (${env}; ${default})."`
 	NodeID  string   `env:"PRAETOR_NODE_ID" default:"node-1" help:"The node's id (${env}; ${default})."`
@@ -160,7 +71,7 @@ type restoreCommand struct {
 	Earlier uint8    `name:"earlier-restores" placeholder:"N" help:"How many restores were in use since this backup was taken, so that new ids differ from theirs too. The same on every founder."`
 }
 
-func (c *restoreCommand) Run(ctx context.Context, env *environment) error {
+func (c *Restore) Run(ctx context.Context, env *Environment) error {
 	peers, err := cluster.ParsePeers(c.Peers)
 	if err != nil {
 		return err
@@ -175,17 +86,18 @@ func (c *restoreCommand) Run(ctx context.Context, env *environment) error {
 	if len(peers) == 0 {
 		how = "as a cluster of one node; for several nodes, restore with --peers on each"
 	}
-	fmt.Fprintf(env.out, "%s: restored up to log index %d; start it with praetor serve --data %[1]s --node-id %[3]s %s\n", c.Data, m.Index, c.NodeID, how)
+	fmt.Fprintf(env.Out, "%s: restored up to log index %d; start it with praetor serve --data %[1]s --node-id %[3]s %s\n", c.Data, m.Index, c.NodeID, how)
 	dirs, err := snapshot.Find(c.Data)
 	for _, dir := range dirs { // only a warning: the directory is good for a newer build
 		if err := checkSnapshot(dir, checkLevel); err != nil {
-			fmt.Fprintf(env.err, "warning: this build cannot start from %s: %v\n", c.Data, err)
+			fmt.Fprintf(env.Err, "warning: this build cannot start from %s: %v\n", c.Data, err)
 		}
 	}
 	return err
 }
 
-type backupsCommand struct {
+// Backups lists the backups in a directory or a bucket.
+type Backups struct {
 	Location string `arg:"" placeholder:"DIR|s3://BUCKET/PREFIX" help:"Where --backup-dir of the nodes writes them."`
 	JSON     bool   `help:"Print JSON."`
 }
@@ -198,7 +110,7 @@ type listedBackup struct {
 }
 
 // Run lists the backups, the oldest first.
-func (c *backupsCommand) Run(ctx context.Context, env *environment) error {
+func (c *Backups) Run(ctx context.Context, env *Environment) error {
 	store, err := objectstore.Open(c.Location)
 	if err != nil {
 		return err
@@ -214,9 +126,9 @@ func (c *backupsCommand) Run(ctx context.Context, env *environment) error {
 		}
 	}
 	if c.JSON {
-		return printJSON(env.out, found)
+		return env.PrintJSON(found)
 	}
-	w := tabwriter.NewWriter(env.out, 0, 0, 2, ' ', 0)
+	w := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
 	for _, b := range found {
 		fmt.Fprintf(w, "%s\t%d bytes\t%s\n", b.Location, b.Bytes, b.Modified.Format(time.RFC3339))
 	}

@@ -1,13 +1,12 @@
 package cluster
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/praetor-engine/praetor/cluster/nodeport"
+	"github.com/praetor-engine/praetor/cluster/nodeport/certtest"
 )
 
 // Without certificates the secret alone decides who may join.
@@ -38,7 +37,7 @@ func TestTrioOverTLS(t *testing.T) {
 	ca, err := nodeport.NewCA("test", time.Hour)
 	must(t, err)
 	c := newTrio(t, func(_ int, cfg *Config) {
-		cfg.TLS = issue(t, ca, cfg.NodeID, time.Hour)
+		cfg.TLS = new(TLSConfig(certtest.Issue(t, ca, t.TempDir(), cfg.NodeID, time.Hour)))
 		cfg.SnapshotEntries, cfg.TrailingEntries, cfg.SnapshotInterval = 1, 2, time.Hour
 	})
 	c.start(t, 0, 1, 2)
@@ -56,25 +55,14 @@ func TestTrioOverTLS(t *testing.T) {
 	c.quiesce(t)
 }
 
-// issue writes the files of a node's certificate.
-func issue(t *testing.T, ca *nodeport.CA, id string, validFor time.Duration) *TLSConfig {
-	t.Helper()
-	dir := t.TempDir()
-	cert, key, err := ca.Issue(id, nil, validFor)
-	must(t, err)
-	f := &TLSConfig{CertFile: filepath.Join(dir, "cert.pem"), KeyFile: filepath.Join(dir, "key.pem"), CAFile: filepath.Join(dir, "ca.pem")}
-	for name, b := range map[string][]byte{f.CertFile: cert, f.KeyFile: key, f.CAFile: ca.CertPEM()} {
-		must(t, os.WriteFile(name, b, 0o600))
-	}
-	return f
-}
-
 func TestANodeWithoutALeaderNamesItsExpiredCertificate(t *testing.T) {
 	t.Parallel()
 	ca, err := nodeport.NewCA("test", time.Hour)
 	must(t, err)
 	for validFor, want := range map[time.Duration]bool{-time.Minute: true, time.Hour: false} {
-		c := newTrio(t, func(_ int, cfg *Config) { cfg.TLS = issue(t, ca, cfg.NodeID, validFor) })
+		c := newTrio(t, func(_ int, cfg *Config) {
+			cfg.TLS = new(TLSConfig(certtest.Issue(t, ca, t.TempDir(), cfg.NodeID, validFor)))
+		})
 		c.start(t, 0)
 		for _, err := range []error{c.nodes[0].Ready(), c.nodes[0].Serving()} {
 			if err == nil || strings.Contains(err.Error(), "expired at") != want {

@@ -8,13 +8,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster/members"
+	"github.com/praetor-engine/praetor/cluster/nodeport/certtest"
 )
 
 func TestWhoCanClaimANode(t *testing.T) {
 	theirs, ours := members.ClusterID{1}, members.ClusterID{2}
 	ca := newTestCA(t)
 	certify := func(p *Port, ca *CA, name string) {
-		source, err := OpenTLS(*issue(t, ca, filepath.Join(t.TempDir(), name), name, time.Hour), name, zerolog.Nop())
+		source, err := OpenTLS(certtest.Issue(t, ca, filepath.Join(t.TempDir(), name), name, time.Hour), name, zerolog.Nop())
 		must(t, err)
 		p.tls = source
 	}

@@ -8,20 +8,9 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-)
 
-// issue writes a node's files and returns their names.
-func issue(t testing.TB, ca *CA, dir, id string, validFor time.Duration, hosts ...string) *TLSConfig {
-	t.Helper()
-	must(t, os.MkdirAll(dir, 0o700))
-	cert, key, err := ca.Issue(id, hosts, validFor)
-	must(t, err)
-	files := &TLSConfig{CertFile: filepath.Join(dir, "cert.pem"), KeyFile: filepath.Join(dir, "key.pem"), CAFile: filepath.Join(dir, "ca.pem")}
-	for name, b := range map[string][]byte{files.CertFile: cert, files.KeyFile: key, files.CAFile: ca.CertPEM()} {
-		must(t, os.WriteFile(name, b, 0o600))
-	}
-	return files
-}
+	"github.com/praetor-engine/praetor/cluster/nodeport/certtest"
+)
 
 func newTestCA(t testing.TB) *CA {
 	t.Helper()
@@ -35,9 +24,9 @@ func TestTLSHandshake(t *testing.T) {
 	expired := *ours
 	expired.now = func() time.Time { return time.Now().Add(-time.Hour) }
 	// A name in the place of the URI, as other tools make certificates.
-	dns := func(ca *CA, dir, id string) *TLSConfig { return issue(t, ca, dir, "someone", time.Hour, id) }
-	good := func(ca *CA, dir, id string) *TLSConfig { return issue(t, ca, dir, id, time.Hour) }
-	type maker func(ca *CA, dir, id string) *TLSConfig
+	dns := func(ca *CA, dir, id string) TLSConfig { return certtest.Issue(t, ca, dir, "someone", time.Hour, id) }
+	good := func(ca *CA, dir, id string) TLSConfig { return certtest.Issue(t, ca, dir, id, time.Hour) }
+	type maker func(ca *CA, dir, id string) TLSConfig
 	tests := map[string]struct {
 		ca         *CA // of n1
 		dial, list maker
@@ -46,10 +35,10 @@ func TestTLSHandshake(t *testing.T) {
 		"good":                      {ours, good, good, ""},
 		"named by DNS":              {ours, dns, dns, ""},
 		"another CA":                {theirs, good, good, "TLS"},
-		"expired on the dialler":    {&expired, func(ca *CA, dir, id string) *TLSConfig { return issue(t, ca, dir, id, time.Minute) }, good, ""},
-		"expired on the other side": {ours, good, func(_ *CA, dir, id string) *TLSConfig { return issue(t, &expired, dir, id, time.Minute) }, "expired"},
-		"dialler's name":            {ours, func(ca *CA, dir, id string) *TLSConfig { return good(ca, dir, "n9") }, good, "the certificate does not name the node id"},
-		"other side's name":         {ours, good, func(ca *CA, dir, id string) *TLSConfig { return good(ca, dir, "n9") }, "it names praetor://node/n9"},
+		"expired on the dialler":    {&expired, func(ca *CA, dir, id string) TLSConfig { return certtest.Issue(t, ca, dir, id, time.Minute) }, good, ""},
+		"expired on the other side": {ours, good, func(_ *CA, dir, id string) TLSConfig { return certtest.Issue(t, &expired, dir, id, time.Minute) }, "expired"},
+		"dialler's name":            {ours, func(ca *CA, dir, id string) TLSConfig { return good(ca, dir, "n9") }, good, "the certificate does not name the node id"},
+		"other side's name":         {ours, good, func(ca *CA, dir, id string) TLSConfig { return good(ca, dir, "n9") }, "it names praetor://node/n9"},
 		"plain dialler":             {ours, nil, good, "handshake"},
 		"plain other side":          {ours, good, nil, "TLS"},
 	}
@@ -66,7 +55,7 @@ func TestTLSHandshake(t *testing.T) {
 						continue
 					}
 					files := side.make(side.ca, filepath.Join(dir, side.p.self.ID), side.p.self.ID)
-					source, err := OpenTLS(*files, side.p.self.ID, zerolog.Nop())
+					source, err := OpenTLS(files, side.p.self.ID, zerolog.Nop())
 					must(t, err)
 					side.p.tls = source
 				}
@@ -110,8 +99,8 @@ func TestCA(t *testing.T) {
 // A certificate that the other nodes would refuse does not replace a good one.
 func TestWrongCertificateReplacesNoGoodOne(t *testing.T) {
 	ours, theirs, dir := newTestCA(t), newTestCA(t), t.TempDir()
-	files := issue(t, ours, dir, "n1", time.Hour)
-	s, err := OpenTLS(*files, "n1", zerolog.Nop())
+	files := certtest.Issue(t, ours, dir, "n1", time.Hour)
+	s, err := OpenTLS(files, "n1", zerolog.Nop())
 	must(t, err)
 	both := append(ours.CertPEM(), theirs.CertPEM()...)
 	for _, step := range []struct {
@@ -128,7 +117,7 @@ func TestWrongCertificateReplacesNoGoodOne(t *testing.T) {
 		{"without the old CA", "n1", theirs, theirs.CertPEM(), true},
 	} {
 		before := s.Current()
-		issue(t, step.issuer, dir, step.id, time.Hour)
+		certtest.Issue(t, step.issuer, dir, step.id, time.Hour)
 		must(t, os.WriteFile(files.CAFile, step.cas, 0o600))
 		err := s.Reload()
 		if taken := s.Current() != before; taken != step.good || s.Usable() != step.good {
@@ -136,7 +125,7 @@ func TestWrongCertificateReplacesNoGoodOne(t *testing.T) {
 		}
 	}
 	// Without a better one the node starts, and says what is wrong.
-	if s, err := OpenTLS(*files, "n2", zerolog.Nop()); err != nil || s.Usable() {
+	if s, err := OpenTLS(files, "n2", zerolog.Nop()); err != nil || s.Usable() {
 		t.Errorf("got %v, want files that are open and not usable", err)
 	}
 }
@@ -148,9 +137,9 @@ func TestCertificateEndsWithItsCA(t *testing.T) {
 	for _, left := range []time.Duration{time.Hour, time.Nanosecond} {
 		ca, err := NewCA("test", left)
 		must(t, err)
-		files := issue(t, ca, t.TempDir(), "n1", 48*time.Hour)
+		files := certtest.Issue(t, ca, t.TempDir(), "n1", 48*time.Hour)
 		must(t, os.WriteFile(files.CAFile, append(other.CertPEM(), ca.CertPEM()...), 0o600))
-		s, err := OpenTLS(*files, "n1", zerolog.Nop())
+		s, err := OpenTLS(files, "n1", zerolog.Nop())
 		must(t, err)
 		if got := s.Current().Expires; !got.Equal(ca.cert.NotAfter) {
 			t.Errorf("got the end %v, want that of the CA, %v", got, ca.cert.NotAfter)

@@ -78,6 +78,7 @@ var may = map[string][]string{
 	"cluster/witness":              {"cluster/members", "internal/wire"},
 	"cluster/logstore":             {"internal/durable", "cluster/logentry", "cluster/members", "internal/decision"},
 	"cluster/nodeport":             {"cluster/logentry", "cluster/members", "internal/certificate", "internal/decision", "internal/wire"},
+	"cluster/nodeport/certtest":    {}, // for tests
 	"cluster/commit":               {"cluster/logentry", "internal/decision"},
 	"cluster/fsm":                  {"cluster/commit", "cluster/datadir", "cluster/logentry", "cluster/logstore", "cluster/logtime", "cluster/members", "internal/decision", "snapshot"},
 	"cluster/datadir":              {"internal/durable", "cluster/logentry", "cluster/logstore", "cluster/members", "cluster/witness", "internal/decision", "internal/wire", "snapshot"},

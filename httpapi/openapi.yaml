@@ -320,8 +320,8 @@ paths:
         trees after its best_iteration are left out. They make a
         gradient_boosted model and need key and name. pmml: the text of a PMML 4 document with a Scorecard or a binary RegressionModel, as /export writes them and other
         tools do; what would change its scores and has no form here is refused. In the registry an imported model starts as a draft. A configuration's secrets
-        are not in an export: give config with them. A key of config that this build does not know is refused (400), as in a create:
-        upgrade first, or give a config without it. The body may have 64 MiB.
+        are not in an export: give config with them. A key of config or learningConfig that this build does not know is refused (400), as in a create:
+        upgrade first, or give that field without the key. The body may have 64 MiB.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}

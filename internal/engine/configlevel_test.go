@@ -70,3 +70,30 @@ func TestAnImportWithAnUnknownKeyIsRefused(t *testing.T) {
 		t.Errorf("a config in place of the export's: %v", err)
 	}
 }
+
+// The same holds for the members of a learningConfig.
+func TestAnImportWithAnUnknownLearningKeyIsRefused(t *testing.T) {
+	n := fresh(t)
+	export := func(key, learning string) registry.Import {
+		return registry.Import{Format: registry.FormatPraetor, Model: json.RawMessage(`{"format":"praetor","formatVersion":1,
+			"model":{"key":"` + key + `","name":"m","modelType":"online_learner","status":"draft","version":1,"learningConfig":` + learning + `}}`)}
+	}
+	for learning, path := range map[string]string{`{"newer":1}`: "newer", `{"filter":{"newer":1}}`: "filter.newer", `{"reward":{"newer":1}}`: "reward.newer"} {
+		_, _, err := n.Registry.ImportModel(n.ctx, n.w(), export("m", learning))
+		wantError(t, learning, err, decision.KindBadRequest, "model.model.learningConfig."+path)
+	}
+
+	in := export("m", `{"newer":1}`)
+	in.Fields.LearningConfig = json.RawMessage(`{"learnmode":"none"}`)
+	_, _, err := n.Registry.ImportModel(n.ctx, n.w(), in)
+	wantError(t, "a key next to the export", err, decision.KindBadRequest, "learningConfig.learnmode")
+
+	in.Fields.LearningConfig = json.RawMessage(`{"reward":{"window":"1h"}}`)
+	if _, _, err = n.Registry.ImportModel(n.ctx, n.w(), in); err != nil {
+		t.Errorf("a learningConfig in place of the export's: %v", err)
+	}
+	// A create refuses this, but an old model can have it, and it does no harm.
+	if _, _, err = n.Registry.ImportModel(n.ctx, n.w(), export("old", `{"learnSchedule":"0 3 * * *"}`)); err != nil {
+		t.Errorf("a schedule without effect: %v", err)
+	}
+}

@@ -76,23 +76,27 @@ var learningKeys = map[string][]string{
 	"learningConfig.reward": {"silence", "window"},
 }
 
-// CheckLearningKeys names the members of a learningConfig that nothing reads, and a
-// schedule without effect. It is for requests alone, as CheckKeys is.
-func CheckLearningKeys(config json.RawMessage) error {
-	if !isObject(config) {
-		return nil
-	}
+// CheckLearning is CheckLearningKeys, and also names a schedule without effect.
+func CheckLearning(config json.RawMessage) error {
 	var given struct {
-		Filter        json.RawMessage `json:"filter"`
-		Reward        json.RawMessage `json:"reward"`
-		LearnMode     string          `json:"learnMode"`
-		LearnSchedule *string         `json:"learnSchedule"`
+		LearnMode     string  `json:"learnMode"`
+		LearnSchedule *string `json:"learnSchedule"`
+	}
+	if json.Unmarshal(config, &given) == nil && given.LearnSchedule != nil && given.LearnMode == "" {
+		return decision.Invalid("learningConfig.learnMode", "must be scheduled for learnSchedule to have an effect, got none")
+	}
+	return CheckLearningKeys(config)
+}
+
+// CheckLearningKeys names the members of a learningConfig that nothing reads. It is for
+// requests alone, as CheckKeys is.
+func CheckLearningKeys(config json.RawMessage) error {
+	var given struct {
+		Filter json.RawMessage `json:"filter"`
+		Reward json.RawMessage `json:"reward"`
 	}
 	if err := json.Unmarshal(config, &given); err != nil {
-		return nil // SpecOf says what is wrong
-	}
-	if given.LearnSchedule != nil && given.LearnMode == "" {
-		return decision.Invalid("learningConfig.learnMode", "must be scheduled for learnSchedule to have an effect, got none")
+		return nil // there is none, or SpecOf says what is wrong
 	}
 	for path, object := range map[string]json.RawMessage{"learningConfig": config, "learningConfig.filter": given.Filter, "learningConfig.reward": given.Reward} {
 		if !isObject(object) {

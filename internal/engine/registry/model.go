@@ -93,7 +93,7 @@ func (s *Registry) CreateModel(ctx context.Context, w core.Write, f catalogue.Mo
 	if err := modelconfig.CheckKeys(*f.ModelType, f.Config); err != nil {
 		return nil, core.Receipt{}, err
 	}
-	if err := modelconfig.CheckLearningKeys(f.LearningConfig); err != nil {
+	if err := modelconfig.CheckLearning(f.LearningConfig); err != nil {
 		return nil, core.Receipt{}, err
 	}
 	if err := modelconfig.CheckOutcomeWeights(f.OutcomeWeights); err != nil {
@@ -185,7 +185,7 @@ func (s *Registry) prepareUpdate(old *catalogue.Model, f *catalogue.ModelFields)
 	if err := modelconfig.CheckUpdate(old, f); err != nil {
 		return err
 	}
-	if err := modelconfig.CheckLearningKeys(f.LearningConfig); err != nil {
+	if err := modelconfig.CheckLearning(f.LearningConfig); err != nil {
 		return err
 	}
 	if err := modelconfig.CheckOutcomeWeights(f.OutcomeWeights); err != nil {

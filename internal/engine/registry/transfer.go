@@ -2,6 +2,7 @@ package registry
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -254,7 +255,7 @@ func (s *Registry) imported(x *Export, given catalogue.ModelFields) (c command.I
 	f.ModelState = x.ModelState
 	if err = modelconfig.CheckImport(f); err == nil {
 		// A newer build may know such a key, and each node would begin to use it at its own upgrade.
-		err = modelconfig.CheckKeys(m.ModelType, f.Config)
+		err = cmp.Or(modelconfig.CheckKeys(m.ModelType, f.Config), modelconfig.CheckLearningKeys(f.LearningConfig))
 	}
 	if err == nil && !modelconfig.Absent(f.ModelState) {
 		c.State, err = stateBytes(modelconfig.ModelOf(f), f.ModelState)

@@ -42,8 +42,10 @@ func TestANewKeyOfAConfigNeedsItsLevel(t *testing.T) {
 		}
 		n := start(t, dir)
 		old := n.model("with-old-keys", decision.Bayesian, "config", `{"calibrate":false}`)
+		_, _, err := n.Registry.CreateModel(n.ctx, n.w(), fields(t, "invalid", decision.OnlineLearner, "config", `{"biasLearningRate":-1}`))
+		wantError(t, "a new key with an invalid value", err, decision.KindBadRequest, "config.biasLearningRate")
 		if got := n.Node.Level(); got >= command.LevelRareValues {
-			t.Errorf("%s: old keys raised the log to level %d", name, got)
+			t.Errorf("%s: old keys or an invalid request raised the log to level %d", name, got)
 		}
 		if err := write(n, old.ID); err != nil || n.Node.Level() != command.LevelRareValues {
 			t.Errorf("%s: got %v and level %d, want level %d", name, err, n.Node.Level(), command.LevelRareValues)

@@ -37,6 +37,8 @@ type NodeDetail struct {
 	UnusableCertificates int `json:"unusableCertificates,omitempty"`
 	// ClockSkewMs is how far its clock is ahead of most voters' clocks; below 0: behind.
 	ClockSkewMs int64 `json:"clockSkewMs,omitempty"`
+	// NoMajority says that it found the nodes' states to differ, with no state that most nodes have.
+	NoMajority bool `json:"noMajority,omitempty"`
 	// RollbackUntil is when the leader raises the log's level to that of its build. Only the
 	// leader has it, while the rollback window runs.
 	RollbackUntil time.Time `json:"rollbackUntil,omitzero"`

@@ -17,6 +17,7 @@ func TestClusterStatusShowsRollbackAndClocks(t *testing.T) {
 		"is possible until 2026-04-22T10:00:00Z":              {Level: 11, NodeDetail: api.NodeDetail{RollbackUntil: until}},
 		"v2 (level 11)":                                       {Level: 11, Version: "v2"},
 		"healthy; its clock is 1m30s behind":                  {Healthy: true, NodeDetail: api.NodeDetail{ClockSkewMs: -90_000}},
+		"healthy; the nodes' states differ":                   {Healthy: true, NodeDetail: api.NodeDetail{NoMajority: true}},
 	} {
 		var out bytes.Buffer
 		err := printCluster(&environment{out: &out}, &api.ClusterStatus{LogLevel: 10, Nodes: []api.NodeStatus{n, {Level: n.Level}}})

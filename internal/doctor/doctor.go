@@ -38,6 +38,9 @@ const maxSkew = 5 * time.Second
 // diskShort shares its heading with a full disk, but no member reports it.
 var diskShort = Ailment{"praetordiskfull", "less than 15 % of the disk is free", "make room: writes stop when a tenth is left, or 512 MiB if that is less"}
 
+// noMajority is an ailment of the cluster, which each member reports.
+var noMajority = Ailment{"praetorreplicasdiffer", "the nodes' states differ, and no state is that of most nodes", "choose one node, and restore the cluster from its backup"}
+
 const findLeader = "ask another node too: this one may be cut off alone. Bring back the nodes that are down, or the network between their node ports; only when the disks of most voters are lost for good: praetor cluster recover"
 
 // symptoms are the conditions of the alerts in deploy/prometheus that one request shows.
@@ -46,7 +49,7 @@ var symptoms = []symptom{
 	{"praetor_ready", isZero, Ailment{"praetornodenotready", "the node takes no traffic", "GET /readyz says why"}},
 	{"praetor_other_cluster", above(0), Ailment{"two-clusters", "a node has this one as a member of another cluster", "the node's log says which; find out which nodes have your data, and stop the others"}},
 	{"praetor_replica_diverged", above(0), Ailment{"praetorreplicadiverged", "the node's state differs from that of most nodes", "replace the node"}},
-	{"praetor_replica_no_majority", above(0), Ailment{"praetorreplicasdiffer", "the nodes' states differ, and no state is that of most nodes", "choose one node, and restore the cluster from its backup"}},
+	{"praetor_replica_no_majority", above(0), noMajority},
 	{"praetor_disk_full", above(0), Ailment{"praetordiskfull", "the disk is full: no writes", "make room; the node goes on by itself"}},
 	{"praetor_disk_free_bytes", func(v float64, m client.NodeMetrics) bool { return v < 0.15*m["praetor_disk_bytes"] }, diskShort},
 	{"praetor_backup_failing", above(0), Ailment{"praetorbackupfails", "the last backup failed", "the node's log says why; it is tried again every minute"}},
@@ -150,6 +153,9 @@ func OfMember(n *api.NodeStatus) (found []Ailment) {
 	if n.UnusableCertificates > 0 {
 		found = append(found, Ailment{"praetorcertificateunusable", "the files of a certificate cannot be used", "its log says why; mend them before it restarts"})
 	}
+	if n.NoMajority {
+		found = append(found, noMajority)
+	}
 	return found
 }
 
@@ -164,7 +170,12 @@ func OfCluster(s *api.ClusterStatus) (found []Ailment) {
 			found = appendExpiry(found, "node "+n.ID+": the "+c.Of, c.Expires)
 		}
 		for _, a := range OfMember(&n) {
-			found = append(found, Ailment{a.Runbook, "node " + n.ID + ": " + a.What, a.Do})
+			if a != noMajority {
+				a.What = "node " + n.ID + ": " + a.What
+			}
+			if !slices.Contains(found, a) {
+				found = append(found, a)
+			}
 		}
 		for _, p := range problems {
 			if !n.Healthy && strings.Contains(n.Problem, p.words) {

@@ -92,6 +92,13 @@ func TestDoctorSeesNodesThatAllDiffer(t *testing.T) {
 	if got := OfNode(client.NodeMetrics{"praetor_replica_no_majority": 1}); len(got) != 1 || got[0].Runbook != "praetorreplicasdiffer" {
 		t.Errorf("got %v, want praetorreplicasdiffer", got)
 	}
+	member := api.NodeStatus{Role: "voter", Healthy: true, NodeDetail: api.NodeDetail{NoMajority: true}}
+	s := api.ClusterStatus{Nodes: []api.NodeStatus{member, member, member}}
+	for _, own := range []float64{0, 1} { // a node that has just started does not know it
+		if got := Of(client.NodeMetrics{"praetor_replica_no_majority": own}, &s); !slices.Equal(got, []Ailment{noMajority}) {
+			t.Errorf("own metric %v: got %v, want it once for all members", own, got)
+		}
+	}
 }
 
 // Connections that are open outlive a certificate, so its member is healthy until it restarts.

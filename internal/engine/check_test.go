@@ -82,6 +82,9 @@ func TestNodesThatAllDifferAreReported(t *testing.T) {
 		if got := n.Stats().NoMajority; got != step.want {
 			t.Errorf("step %d, %v of %d members: NoMajority = %v, want %v", i, step.digests, step.members, got, step.want)
 		}
+		if got := n.Describe(Load{}).NoMajority; got != step.want {
+			t.Errorf("step %d: the cluster's status has NoMajority = %v, want %v", i, got, step.want)
+		}
 	}
 }
 

@@ -51,7 +51,7 @@ func (e *Engine) ClusterStatus(ctx context.Context) api.ClusterStatus {
 func (e *Engine) Describe(l api.Load) api.NodeDetail {
 	s := e.Node.Status()
 	l.DiskBytes, l.DiskFreeBytes, l.LeaderChanges = s.DiskBytes, s.DiskFree, s.LeaderChanges
-	d := api.NodeDetail{Load: &l, ClockSkewMs: s.ClockSkew.Milliseconds()}
+	d := api.NodeDetail{Load: &l, ClockSkewMs: s.ClockSkew.Milliseconds(), NoMajority: e.Checker.NoMajority.Load()}
 	if at := e.upgraded.Load(); at > 0 && e.Node.IsLeader() && e.Node.Level() < command.Level {
 		d.RollbackUntil = time.UnixMilli(at).Add(e.config.RollbackWindow).UTC().Truncate(time.Second)
 	}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/praetor-engine/praetor/cluster/datadir"
 )
 
 func TestValidate(t *testing.T) {
@@ -91,6 +93,18 @@ func TestPlainAddress(t *testing.T) {
 	for name, test := range tests {
 		if got := test.cfg.PlainAddress(); got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+// The others would call a port where nothing listens, unless something forwards it.
+func TestAnotherPortThanInThePeersIsAWarning(t *testing.T) {
+	for listen, want := range map[string]bool{"a:7081": true, ":7081": true, "a:7080": false, "0.0.0.0:7080": false, "": false} {
+		cfg := Config{NodeID: "n1", Listen: listen, Peers: []Peer{{ID: "n2", Address: "b:7081"}, {ID: "n1", Address: "a:7080"}}}
+		var log logBuffer
+		must(t, cfg.checkPeers(&datadir.Start{}, zerologOf(&log)))
+		if got := log.contains("--raft-listen"); got != want {
+			t.Errorf("listen %q: got a warning %t, want %t", listen, got, want)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -149,9 +150,25 @@ func (c *Config) alone(from *datadir.Start) bool {
 	return len(c.Peers) <= 1
 }
 
+// checkPort warns when this node listens on another port than its peers call. That is mostly a
+// typing error, but right behind NAT or a proxy.
+func (c *Config) checkPort(log zerolog.Logger) {
+	_, listens, err := net.SplitHostPort(c.Listen)
+	if err != nil {
+		return // it has no listener of its own
+	}
+	for _, p := range c.Peers {
+		if _, called, _ := net.SplitHostPort(p.Address); p.ID == c.NodeID && called != listens {
+			log.Warn().Str("listen", c.Listen).Str("configured", p.Address).
+				Msg("--raft-listen has another port than this node's address in --peers: correct one of them, unless NAT or a proxy forwards the port")
+		}
+	}
+}
+
 // checkPeers compares the configuration with the members in the log, which count. A node that
 // was started without its peers listens at the address that they know.
 func (c *Config) checkPeers(from *datadir.Start, log zerolog.Logger) error {
+	c.checkPort(log)
 	if from.Last == 0 {
 		return nil
 	}

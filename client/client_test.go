@@ -788,6 +788,8 @@ func TestRetries(t *testing.T) {
 	}
 	score := func(c *Client) error { _, err := c.Score(ctx, "m", api.ScoreRequest{}); return err }
 	serveVariant := func(c *Client) error { _, err := c.Serve(ctx, "o", api.ServeRequest{AnonymousID: "v"}); return err }
+	transfer := func(c *Client) error { _, err := c.Cluster.TransferLeadership(ctx, "n2"); return err }
+	unfit := answer{status: 503, header: busy.header, body: `{"error":{"code":"UNAVAILABLE","message":"node n2 cannot lead now","reason":"cannot_lead"}}`}
 	tests := []struct {
 		name    string
 		call    func(*Client) error
@@ -807,6 +809,8 @@ func TestRetries(t *testing.T) {
 		{"bulk with one key missing", bulk("a", ""), []answer{lost, ok}, 2, false},
 		{"create without a key", create(), []answer{busy, ok}, 2, false},
 		{"serve, which would record a second exposure", serveVariant, []answer{busy, ok}, 1, true},
+		{"transfer, no leader", transfer, []answer{busy, ok}, 2, false},
+		{"transfer to a node that cannot lead", transfer, []answer{unfit}, 1, true},
 		{"create with a key", create(IdempotencyKey("k")), []answer{busy, ok}, 2, false},
 	}
 	for _, tt := range tests {

@@ -28,7 +28,8 @@ func (c *Cluster) Remove(ctx context.Context, id string, opts ...Option) (api.Cl
 }
 
 // TransferLeadership hands the leadership to a voter, to the most current one
-// when id is empty.
+// when id is empty. A voter that is down, not ready or behind is refused with the reason
+// cannot_lead, and the call is not repeated.
 func (c *Cluster) TransferLeadership(ctx context.Context, id string, opts ...Option) (api.ClusterStatus, error) {
 	body := map[string]any{}
 	if id != "" {

@@ -59,7 +59,7 @@ func (e *Error) Error() string {
 func (e *Error) temporary() bool {
 	switch e.Status {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		return e.Reason != "not_configured"
+		return e.Reason != "not_configured" && e.Reason != "cannot_lead"
 	}
 	return false
 }

@@ -305,7 +305,7 @@ func (n *Node) leadTransfer(ctx context.Context, id string) error {
 	case id == n.cfg.NodeID:
 		return nil
 	case len(n.voters()) < 2:
-		return logentry.Unavailable("", nil, "there is no other voter to lead")
+		return logentry.Unavailable(logentry.ReasonCannotLead, nil, "there is no other voter to lead")
 	case id == "":
 		return n.change(ctx, "transfer the leadership", n.raft.LeadershipTransfer)
 	case !ok || s.Suffrage != raft.Voter:
@@ -316,7 +316,9 @@ func (n *Node) leadTransfer(ctx context.Context, id string) error {
 	ask, cancel := context.WithTimeout(ctx, peersTimeout)
 	defer cancel()
 	if committed, p := n.raft.CommitIndex(), n.peer(ask, Member{ID: id, Address: string(s.Address)}); !p.Ready || p.LastIndex+joinDistance < committed {
-		return logentry.Retry(p.Err, "node %s cannot lead now: it is down, not ready or behind, see praetor cluster status; the leader stays", id)
+		// onLeader repeats this for a moment, so clients need not.
+		return logentry.Unavailable(logentry.ReasonCannotLead, errors.Join(logentry.ErrRetry, p.Err),
+			"node %s cannot lead now: it is down, not ready or behind, see praetor cluster status; the leader stays", id)
 	}
 	return n.change(ctx, "transfer the leadership", func() raft.Future { return n.raft.LeadershipTransferToServer(s.ID, s.Address) })
 }

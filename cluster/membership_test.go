@@ -175,10 +175,15 @@ func TestNoTransferToAVoterThatIsDown(t *testing.T) {
 	writes := func() bool { _, err := n.Propose(t.Context(), []byte("a")); return err == nil }
 	eventually(t, "a write that it lacks", writes)
 	for range 2 {
+		var refused *decision.Error
 		eventually(t, "a refusal that names the voter", func() bool {
 			err := n.TransferLeadership(t.Context(), id)
+			refused, _ = errors.AsType[*decision.Error](err)
 			return decision.KindOf(err) == decision.KindUnavailable && strings.Contains(err.Error(), "node "+id+" cannot lead")
 		})
+		if refused.Reason != "cannot_lead" {
+			t.Errorf("got the reason %q, want cannot_lead, which clients do not repeat", refused.Reason)
+		}
 	}
 	eventually(t, "a write after the refusals", writes)
 }

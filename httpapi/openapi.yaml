@@ -3179,7 +3179,8 @@ paths:
       x-role: operator
       summary: Hand the leadership to another voter
       description: |
-        To the one with the id, or else to the most current one. A voter that is down, not ready or behind is refused with 503.
+        To the one with the id, or else to the most current one. A voter that is down, not ready or behind is refused with 503 and the reason `cannot_lead`.
+        The node has tried for 1.5 seconds by then.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -4623,6 +4624,7 @@ components:
       description: >-
         not now; nothing was changed, and trying again is safe. Among the reasons:
         `not_leader`, no leader is known or it has just changed;
+        `cannot_lead`, no transfer of the leadership: the voter is down, not ready or behind, or there is no other;
         `overloaded`, too many writes wait for the log;
         `disk_full`, the node's disk is full;
         `other_cluster`, the node began an empty cluster, and another cluster has it as a member;

@@ -23,6 +23,7 @@ const (
 	ReasonLevel      = "level"      // a node's build is too old for the command
 
 	ReasonOtherCluster = "other_cluster" // this cluster is empty, and another one has this node as a member
+	ReasonCannotLead   = "cannot_lead"   // the leader stays: the node that shall lead is not fit for it
 )
 
 // Unavailable is the error of an entry that certainly never entered the log.

@@ -63,7 +63,8 @@ type Config struct {
 	// Join has a node with an empty data directory join a running cluster instead
 	// of founding one: the addresses of some members.
 	Join []string
-	// JoinNonvoter makes it a replica: a member without a vote.
+	// JoinNonvoter makes it a replica: a member without a vote. The data directory remembers
+	// it; then only Node.Join gives it a vote.
 	JoinNonvoter bool
 	// NonvoterPatience is how long a member without a vote may be down before the leader
 	// removes it; zero: for ever.

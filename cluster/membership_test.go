@@ -315,6 +315,34 @@ func TestNonvotersAreLetGo(t *testing.T) {
 	}
 }
 
+// A flag that is forgotten must not change the quorum. The operator gives the vote.
+func TestAReplicaStaysOneWithoutItsFlag(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t)
+	cfg.Listen, cfg.HeartbeatTimeout = freeAddress(t), 200*time.Millisecond
+	n1 := open(t, cfg, &counter{})
+	ready(t, n1)
+	next := testConfig(t)
+	next.NodeID, next.Listen, next.Join, next.JoinNonvoter = "r1", freeAddress(t), []string{cfg.Listen}, true
+	r1 := open(t, next, &counter{})
+	ready(t, r1)
+	shut(t, r1)
+
+	next.JoinNonvoter = false
+	var log logBuffer
+	r1, err := Open(next, &counter{}, zerologOf(&log))
+	must(t, err)
+	t.Cleanup(func() { shut(t, r1) })
+	ready(t, r1)
+	r1.checkMembership(t.Context()) // it would ask for the vote here, and wait for it
+	if voter, said := votes(n1, "r1"), log.contains("stays without a vote"); voter || !said {
+		t.Fatalf("got a vote %t and a warning %t, want only the warning", voter, said)
+	}
+	eventually(t, "a vote by Join", func() bool {
+		return n1.Join(t.Context(), Peer{ID: "r1", Address: next.Listen}, true) == nil && votes(n1, "r1")
+	})
+}
+
 // A joiner gets its vote only when it would use it: a leader that needs that vote and
 // steps down could never lead again.
 func TestNoVoteBeforeTheJoinerHasApplied(t *testing.T) {

@@ -31,7 +31,24 @@ func (n *Node) openStores() (datadir.Start, error) {
 	n.dir = d
 	n.openWitness()
 	d.Log.OnWrite = n.logWrites.Add
-	return d.Start, n.cfg.checkPeers(&d.Start, n.log)
+	if err := n.cfg.checkPeers(&d.Start, n.log); err != nil {
+		return datadir.Start{}, err
+	}
+	return d.Start, n.rememberReplica()
+}
+
+// rememberReplica makes JoinNonvoter last until Join gives the node a vote: a flag that is
+// forgotten must not change the quorum. The log cannot say it, as a future voter catches up
+// without a vote too.
+func (n *Node) rememberReplica() error {
+	voter := slices.ContainsFunc(n.dir.Start.Membership.Servers, func(s raft.Server) bool {
+		return string(s.ID) == n.cfg.NodeID && s.Suffrage == raft.Voter
+	})
+	if n.dir.Start.Last > 0 && !voter && n.dir.Owner.Replica() && !n.cfg.JoinNonvoter {
+		n.cfg.JoinNonvoter = true
+		n.log.Warn().Msg("this node was started with --join-nonvoter before, and stays without a vote; praetor cluster join ID ADDRESS gives it one")
+	}
+	return n.dir.Owner.SetReplica(n.cfg.JoinNonvoter)
 }
 
 // start brings the machine and Raft up.

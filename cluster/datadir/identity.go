@@ -28,6 +28,8 @@ type identity struct {
 	Waiting bool `json:"waiting,omitempty"`
 	// Alone says that the directory was made to found a cluster by itself.
 	Alone bool `json:"alone,omitempty"`
+	// Replica says that the node does not ask for a vote. Older builds ignore it.
+	Replica bool `json:"replica,omitempty"`
 }
 
 // bindIdentity binds a new directory to a node id, and refuses one that is bound
@@ -112,6 +114,29 @@ func (s *Owner) JoinCluster(c members.ClusterID) error { return s.update(c, fals
 
 // Accept gives the directory its vote, in the cluster c unless that is zero.
 func (s *Owner) Accept(c members.ClusterID) error { return s.update(c, true) }
+
+// Replica returns what SetReplica has stored, in this run or an earlier one.
+func (s *Owner) Replica() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.identity.Replica
+}
+
+// SetReplica stores whether the node is meant to have no vote.
+func (s *Owner) SetReplica(is bool) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	id := s.identity
+	if id.Replica == is {
+		return nil
+	}
+	id.Replica = is
+	if err := writeIdentity(s.path, id); err != nil {
+		return err
+	}
+	s.identity = id
+	return nil
+}
 
 // update changes the identity, on the disk first.
 func (s *Owner) update(c members.ClusterID, accept bool) error {

@@ -210,7 +210,8 @@ type Label func(model string) (positive, ok bool)
 // and reports whether it did.
 //
 // window is the decision's reward window where its silence is recorded, else 0. Such a join counts
-// when the window is over, so that a restart loses answers and silence equally.
+// when the window is over, so that a restart loses answers and silence equally. It belongs to
+// that day too, so that each day has the answers and the silence of the same decisions.
 func (r *Recorder) Join(tenant string, o *decision.Outcome, window decision.Time, label Label) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -248,6 +249,7 @@ func (r *Recorder) Join(tenant string, o *decision.Outcome, window decision.Time
 		return false // from before the restart: the score is of a later visit
 	}
 	step := max(window/openSteps, 1000)
+	key.date = DateOf(decided + window)
 	r.note(dayOf(r.open, openKey{key, ((decided+window)/step + 2) * step}), o, scoreOf(word), positive)
 	return true
 }

@@ -31,6 +31,7 @@ const (
 	RuleConverged     = "bandit_converged"
 	RuleImpressions   = "impressions_missing"
 	RuleLate          = "answers_late"
+	RuleCalibration   = "calibration_off"
 )
 
 // Rule says what is looked at, and when it is good. Audit entries and events have its
@@ -86,6 +87,7 @@ var Rules = []Rule{
 	{RuleConverged, Info, surelyBest, "a bandit goes on learning which arm is best", "one arm is the best with a probability of 0.99, or choosing it loses at most 0.5 % of its rate: the test is over"},
 	{RuleImpressions, Warning, leastUnshown, "offers that are shown and not first have an impression", "20 yeses of a week, and 2 % of all, were to such offers without an impression: they get the yeses and the first offer the silence"},
 	{RuleLate, Warning, leastLate, "yeses come within the reward window", "20 yeses of a week came after the reward window, and at least one for every five yeses in the figures"},
+	{RuleCalibration, Warning, offFactor, "about as many yeses come as the scores promise", "the yeses are half the sum of their scores or fewer, or have risen to twice that sum, in two periods in a row"},
 }
 
 func rule(name string) Rule {

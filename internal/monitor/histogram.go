@@ -58,6 +58,8 @@ func binEdge(bin int) float64 {
 	return math.Ldexp(1+float64(n%perOctave)/perOctave, n/perOctave-13)
 }
 
+func binMiddle(bin int) float64 { return (binEdge(bin) + binEdge(bin+1)) / 2 }
+
 // Histogram counts scores by bin. It holds the range of bins that are in use; the
 // zero value is empty.
 type Histogram struct {
@@ -108,6 +110,17 @@ func (h *Histogram) Total() uint64 {
 		n += uint64(c)
 	}
 	return n
+}
+
+// sum returns the sum of the scores, each as the middle of its bin: at most 6 % off. The first bin
+// has no lower end, and counts as 0.
+func (h *Histogram) sum() (sum float64) {
+	for i, n := range h.counts {
+		if bin := h.first + i; bin > 0 {
+			sum += float64(n) * binMiddle(bin)
+		}
+	}
+	return sum
 }
 
 func (h *Histogram) clone() Histogram { return Histogram{h.first, slices.Clone(h.counts)} }
@@ -194,7 +207,7 @@ func Calibration(positives, negatives *Histogram) []CalibrationBin {
 			n := int(all.Count(bin))
 			b.Samples += n
 			b.Positives += int(positives.Count(bin))
-			b.MeanScore += float64(n) * (binEdge(bin) + binEdge(bin+1)) / 2
+			b.MeanScore += float64(n) * binMiddle(bin)
 		}
 		from = to
 		if b.Samples == 0 {

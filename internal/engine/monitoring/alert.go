@@ -95,7 +95,11 @@ func (s *Monitoring) broken(mr *machine.Model, life *monitor.Life, now decision.
 	if p := policyOf(mr, now); p != nil {
 		return withOnlyYeses(life.BanditAlerts(mr.ID, p, now), mr, now)
 	}
-	return withOnlyYeses(life.Alerts(mr.ID, now), mr, now)
+	all := withOnlyYeses(life.Alerts(mr.ID, now), mr, now)
+	if spec := mr.Actor.Published().Spec; spec != nil && monitor.GivesProbabilities(spec) && s.Node.Level() >= monitor.LevelCalibration {
+		return life.WithCalibration(all, mr.ID, now)
+	}
+	return all
 }
 
 // withOnlyYeses adds the alert of a model in use that learns from every outcome and has never got a no.

@@ -225,6 +225,13 @@ groups:
           summary: "Many outcomes come when their decisions are forgotten, so models expect less than is true"
           runbook: docs/runbook.md#praetoroutcomestoolate
 
+      - alert: PraetorTrainingFails
+        expr: sum by (job) (increase(praetor_automatic_trainings_failed_total[6h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A scheduled or automatic training failed in the last 6 hours; its model stays as it was"
+          runbook: docs/runbook.md#praetortrainingfails
+
       - alert: PraetorWebhooksFail
         expr: max by (job) (praetor_webhooks_failing) > 0
         for: 15m

@@ -192,6 +192,26 @@ tests:
         alertname: PraetorVoterMissing
         exp_alerts: *voter
 
+  - name: a failed training is one alert of the cluster for six hours, also over a restart
+    interval: 10m
+    input_series:
+      - series: 'praetor_automatic_trainings_failed_total{job="praetor", instance="n1"}'
+        values: '0x5 1x5 0x40'
+      - series: 'praetor_automatic_trainings_failed_total{job="praetor", instance="n2"}'
+        values: '3x52'
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: PraetorTrainingFails
+      - eval_time: 4h
+        alertname: PraetorTrainingFails
+        exp_alerts:
+          - exp_labels: {severity: warning, job: praetor}
+            exp_annotations:
+              summary: "A scheduled or automatic training failed in the last 6 hours; its model stays as it was"
+              runbook: docs/runbook.md#praetortrainingfails
+      - eval_time: 8h
+        alertname: PraetorTrainingFails
+
   - name: no node answers, and then none is a target
     interval: 1m
     input_series:

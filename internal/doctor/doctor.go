@@ -71,6 +71,7 @@ var symptoms = []symptom{
 	{"praetor_clock_skew_seconds", func(v float64, _ client.NodeMetrics) bool { return math.Abs(v) > maxSkew.Seconds() }, Ailment{"praetorclockwrong", "the clock is more than 5 seconds off", "mend NTP on this machine"}},
 	{"praetor_models_faulted", above(0), Ailment{"praetormodelfaulted", "a model is out of service", "praetor monitor shows which; restore one of its versions, or reset its learning"}},
 	{"praetor_optimizations_faulted", above(0), Ailment{"praetormodelfaulted", "an optimization is out of service", "the node's log says which, and why"}},
+	{"praetor_automatic_trainings_failed_total", above(0), Ailment{"praetortrainingfails", "since the start, a scheduled or automatic training failed", "GET /api/v1/jobs and the node's log say which, and why"}},
 	{"praetor_webhooks_failing", above(0), Ailment{"praetorwebhooksfail", "a webhook does not take its messages", "praetor webhooks list shows the last answers"}},
 	{"praetor_webhooks_given_up", above(0), Ailment{"praetorwebhookdisabled", "a webhook was disabled after failures, and gets no events", "praetor webhooks list shows which; mend its endpoint and enable it, or delete it"}},
 	{"praetor_decisions_not_sampled_total", func(v float64, m client.NodeMetrics) bool {

@@ -74,6 +74,9 @@ func TestAScheduledTrainingMayFail(t *testing.T) {
 	if !r.Due(record(n, m.ID), next.Add(time.Hour)) {
 		t.Error("not due an hour later")
 	}
+	if s := n.Stats(); s.TrainingsFailed != 0 || s.TrainingsSkipped != 1 {
+		t.Errorf("got %d failed and %d skipped trainings, want one skipped", s.TrainingsFailed, s.TrainingsSkipped)
+	}
 }
 
 // Nobody waits for a scheduled training, so the log says that it failed.
@@ -95,6 +98,12 @@ func TestAFailedScheduledTrainingIsLogged(t *testing.T) {
 	}
 	if j := n.ended(l.Items[0].ID); j.Status != jobs.JobFailed || !warned.Load() {
 		t.Errorf("the job is %s, logged: %v; want a failure with a warning", j.Status, warned.Load())
+	}
+	if _, _, err := n.Training.Train(n.ctx, n.w(), m.ID); err == nil {
+		t.Fatal("a training without an ML worker succeeded")
+	}
+	if s := n.Stats(); s.TrainingsFailed != 1 || s.TrainingsSkipped != 0 {
+		t.Errorf("got %d failed and %d skipped trainings, want the scheduled one as failed", s.TrainingsFailed, s.TrainingsSkipped)
 	}
 }
 

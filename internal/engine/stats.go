@@ -58,6 +58,8 @@ type Stats struct {
 	AuditEntries     uint64  `metric:"audit_entries" help:"Entries stored of all audit logs. The same on every node."`
 	AuditDropped     uint64  `metric:"audit_entries_dropped_total" help:"Entries dropped by the bounds on audit logs, of the tenants there are. The same on every node."`
 	JobsRunning      int     `metric:"jobs_running" help:"Trainings queued or under way on this node."`
+	TrainingsFailed  uint64  `metric:"automatic_trainings_failed_total" help:"Scheduled and automatic trainings on this node that failed or could not start, except for too little data."`
+	TrainingsSkipped uint64  `metric:"automatic_trainings_skipped_total" help:"Scheduled and automatic trainings on this node that had too little data."`
 	ReplicaChecks    uint64  `metric:"replica_checks_total" help:"Digests of other nodes that were the same as this node's."`
 	Diverged         bool    `metric:"replica_diverged" help:"1 when this node's state differs from that of most nodes: it is out of service."`
 	NoMajority       bool    `metric:"replica_no_majority" help:"1 when the nodes' states differ, and no state is that of most nodes. All stay in service."`
@@ -148,7 +150,7 @@ func (e *Engine) Stats() Stats {
 	s.Experiments, s.ExperimentCustomers, s.ExperimentSticky, s.ExperimentOverflow = x.Active, x.Customers, x.Sticky, x.Dropped+e.Experiments.Reporter.Overflow.Load()
 	s.Answers, s.AnswerBytes, s.EvictedAnswers = a.Len(), a.Bytes(), a.Evicted()
 	s.AuditEntries, s.AuditDropped = m.Directory.AuditFigures()
-	s.JobsRunning = e.Jobs.UnderWay()
+	s.JobsRunning, s.TrainingsFailed, s.TrainingsSkipped = e.Jobs.UnderWay(), e.Jobs.Failed.Load(), e.Jobs.Skipped.Load()
 	s.ReplicaChecks, s.Diverged = e.Checker.Checks.Load(), e.Checker.Err() != nil
 	s.NoMajority = e.Checker.NoMajority.Load()
 	s.Alerts, s.MonitorLost = m.Monitor.OpenAlerts(decision.TimeOf(time.Now())), e.Monitoring.Scores.Lost.Load()

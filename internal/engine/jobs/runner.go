@@ -7,6 +7,7 @@ import (
 	"hash/fnv"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/praetor-engine/praetor/api"
@@ -64,6 +65,10 @@ type Runner struct {
 	ctx      context.Context
 	stop     context.CancelFunc
 	place    uint64 // of the newest job
+
+	// Failed and Skipped count scheduled and automatic trainings: those that failed, and those that
+	// had too little data.
+	Failed, Skipped atomic.Uint64
 
 	// Patience is how long a cancelled job may go on. Then it counts as ended, although its
 	// trainer does not end: neither its worker nor the node's stop wait for it. Its model cannot be
@@ -201,7 +206,27 @@ func (s *Runner) run(ctx context.Context, j *Job, work func(context.Context, *Jo
 		j.Err = ctx.Err()
 	}
 	s.leave(j)
+	s.CountFailure(j.trigger, j.Err)
 	j.finish()
+}
+
+// The reasons of the errors of trainings with too little data: of a model, and of an optimization.
+const (
+	ReasonInsufficientData = "insufficient_data"
+	ReasonNoObservations   = "no_observations"
+)
+
+// CountFailure counts the error of a training for which no client waits. The runner counts those of
+// its jobs, the caller those of trainings that could not start.
+func (s *Runner) CountFailure(trigger string, err error) {
+	var e *decision.Error
+	switch {
+	case err == nil, trigger == TriggerRequest, errors.Is(err, context.Canceled):
+	case errors.As(err, &e) && (e.Reason == ReasonInsufficientData || e.Reason == ReasonNoObservations):
+		s.Skipped.Add(1)
+	default:
+		s.Failed.Add(1)
+	}
 }
 
 // leave ends a job's wait or its turn. After a turn the other jobs of its tenant go to the end of

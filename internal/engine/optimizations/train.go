@@ -146,7 +146,7 @@ func (t *training) observations(ctx context.Context, j *jobs.Job, begun *machine
 }
 
 func errNoObservations() error {
-	return &decision.Error{Kind: decision.KindConflict, Reason: "no_observations", Msg: "there are no observations to learn from"}
+	return &decision.Error{Kind: decision.KindConflict, Reason: jobs.ReasonNoObservations, Msg: "there are no observations to learn from"}
 }
 
 // sourceWarehouse names the source of observations that are not the engine's own.

@@ -89,7 +89,7 @@ func (v *Evolver) step(ctx context.Context, rec *catalogue.ModelRecord, now time
 			return err
 		}
 		v.Again[rec.ID] = now.Add(evolveRetry) // should the training fail
-		_, err := s.submit(ctx, w, rec.ID, TriggerEvolution, nil)
+		_, err := s.submitDue(ctx, w, rec.ID, TriggerEvolution)
 		return err
 	}
 	to, ok := modelconfig.EvolvesTo(rec)

@@ -91,7 +91,7 @@ func (r *Retrainer) start(ctx context.Context, id string, mr *machine.Model, now
 		Principal: core.Principal{TenantID: mr.TenantID, KeyName: "schedule", Role: decision.RoleEditor},
 		RequestID: core.NewID("schedule"),
 	}
-	j, err := s.submit(ctx, w, id, jobs.TriggerSchedule, nil)
+	j, err := s.submitDue(ctx, w, id, jobs.TriggerSchedule)
 	if decision.KindOf(err) == decision.KindUnavailable {
 		return // the queue is full: at the next look
 	}

@@ -23,7 +23,7 @@ import (
 const MinTrainingInteractions = 50
 
 // ReasonInsufficientData refines the error of a training without enough rows.
-const ReasonInsufficientData = "insufficient_data"
+const ReasonInsufficientData = jobs.ReasonInsufficientData
 
 // Train trains a model on the tenant's history and waits for it.
 func (s *Training) Train(ctx context.Context, w core.Write, id string) (jobs.Result, core.Receipt, error) {
@@ -54,6 +54,16 @@ func (s *Training) Start(ctx context.Context, w core.Write, id string, on *lakes
 		return api.Job{}, err
 	}
 	return j.Snapshot(), nil
+}
+
+// submitDue is submit for a training that no client asked for. It counts as failed if it cannot
+// start, unless the queue is full or the model is being trained already.
+func (s *Training) submitDue(ctx context.Context, w core.Write, id, trigger string) (*jobs.Job, error) {
+	j, err := s.submit(ctx, w, id, trigger, nil)
+	if kind := decision.KindOf(err); kind != decision.KindUnavailable && kind != decision.KindConflict {
+		s.jobs.CountFailure(trigger, err)
+	}
+	return j, err
 }
 
 // submit checks that a model can be trained and queues its training.

@@ -127,6 +127,15 @@ type VariantResult struct {
 	// DaysWarning is nil unless some days put the comparison with the champion in doubt. Anytime is then
 	// not conclusive, and the variant is not promoted.
 	DaysWarning *DaysWarning `json:"daysWarning,omitempty"`
+	// HeldBack says why autoPromote does not promote this challenger now. It is empty without
+	// autoPromote, after the end, and for a winner whose promotion is due.
+	HeldBack []PromotionHold `json:"heldBack,omitempty"`
+}
+
+// PromotionHold is one reason why a challenger is not promoted automatically.
+type PromotionHold struct {
+	Reason  string `json:"reason"`  // for programs; openapi.yaml lists them
+	Message string `json:"message"` // for people
 }
 
 // DaysWarning names the days that put a verdict in doubt.

@@ -7058,7 +7058,7 @@ components:
         challengers: {oneOf: [{$ref: "#/components/schemas/Challengers"}, {type: "null"}]}
         holdoutPercent: {$ref: "#/components/schemas/Percent"}
         autoPromote: {type: boolean, description: "promote a challenger that has won by itself: anytime is conclusive, its rate is at least 5 % above the champion's, relatively, and srm does not warn. The challengers are of the champion's family then, and neither draft nor archived in the registry when the experiment becomes active. A new one: false unless given"}
-        promoteThreshold: {type: number, format: double, minimum: 0, maximum: 1, description: "least gain in AUC, where it is known of both. A new one: 0.02 unless given"}
+        promoteThreshold: {type: number, format: double, minimum: 0, maximum: 1, description: "least gain in AUC, where that of the last training is known of both. A gain in the scores that were served during the experiment is enough too. A new one: 0.02 unless given"}
         promoteAfterDays: {type: integer, minimum: 0, maximum: 3650, description: "since the start or the last change of the split. A new one: 14 unless given"}
         startedAt: {type: [string, "null"], format: date-time, description: "of a new one with the status active: when it began elsewhere. The outcomes since then that are recorded from now on count. Not in the future"}
     ExperimentUpdate:
@@ -7138,6 +7138,16 @@ components:
         value: {$ref: "#/components/schemas/VariantValue"}
         late: {$ref: "#/components/schemas/LateAnswers"}
         daysWarning: {$ref: "#/components/schemas/DaysWarning"}
+        heldBack:
+          type: array
+          description: "why autoPromote does not promote this challenger now; absent without autoPromote, after the end, and for a winner whose promotion is due"
+          items: {$ref: "#/components/schemas/PromotionHold"}
+    PromotionHold:
+      type: object
+      required: [reason, message]
+      properties:
+        reason: {type: string, enum: [refused, not_active, too_early, split, late_answers, days, undecided, lower_rate, small_uplift, value, auc, other_challenger]}
+        message: {type: string, description: "the same in plain words, with its figures"}
     DaysWarning:
       type: object
       description: "days that put the comparison with the champion in doubt; absent if there are none. anytime is then not conclusive, and autoPromote does not promote the variant. The leader has the higher rate over the whole experiment; it or its rival is the champion"

@@ -176,6 +176,9 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 		if v.DaysWarning != nil {
 			fmt.Fprintf(w, "\ndays         %s\n", v.DaysWarning)
 		}
+		for _, h := range v.HeldBack {
+			fmt.Fprintf(w, "\nnot promoted %s: %s\n", v.Variant, h.Message)
+		}
 		open, excess = open+v.Open, excess+v.Excess
 	}
 	if excess > 0 {

@@ -37,6 +37,15 @@ func TestResultsWarnOfLateAnswers(t *testing.T) {
 	}
 }
 
+func TestResultsSayWhatHoldsAPromotionBack(t *testing.T) {
+	var out strings.Builder
+	v := api.VariantResult{Variant: "next", HeldBack: []api.PromotionHold{{Reason: "auc", Message: "its AUC must be higher"}}}
+	err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Variants: []api.VariantResult{v}})
+	if want := "not promoted next: its AUC must be higher"; err != nil || !strings.Contains(out.String(), want) {
+		t.Errorf("got %q, %v, want %q", out.String(), err, want)
+	}
+}
+
 func TestResultsSayWhatWasLeftOut(t *testing.T) {
 	var out strings.Builder
 	err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Variants: []api.VariantResult{{Excess: 221}, {Excess: 402}}})

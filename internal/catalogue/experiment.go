@@ -558,25 +558,6 @@ func (x *experimentRecord) results(at decision.Time) experiment.Results {
 	return r
 }
 
-// Winner returns the challenger that an active experiment is to promote by itself
-// as of the time at, nil when there is none. A promotion that was refused is not
-// asked for again.
-func (c *Catalogue) Winner(tenantID, id string, at decision.Time) (*experiment.VariantResult, experiment.Results) {
-	t, x, err := c.findExperiment(tenantID, id)
-	if err != nil || !x.AutoPromote || x.Promotion != nil {
-		return nil, experiment.Results{}
-	}
-	r := x.results(at)
-	return x.Promote(&r, experiment.PromotionInput{StartedAt: int64(x.StartedAt), Now: int64(at), AUC: func(modelID string) (float64, bool) {
-		m := t.models[modelID]
-		if m == nil {
-			return 0, false
-		}
-		v, ok := numbers(m.Metrics)[signalAUC]
-		return v, ok
-	}}), r
-}
-
 // MayPromote is an error unless the experiment is active, as it was when a winner
 // was found, and has not promoted or been refused before.
 func (c *Catalogue) MayPromote(tenantID, id string, revision uint64, modelID string) error {

@@ -34,11 +34,11 @@ func TestLateAnswersHoldBackAPromotion(t *testing.T) {
 		one := valued(t, c.level)
 		sell(one, 0, 4000, 100)
 		buyLate(one, c.customers, c.decided)
-		winner, want := one.Winner("t", "x", valueEnd)
+		winner, want := winnerOf(t, one)
 		if (winner != nil) != c.promoted || want.Variants[1].InDoubt() == c.promoted {
 			t.Errorf("%s: got promoted %v with %+v, want %v", name, winner != nil, want.Variants[1].Late, c.promoted)
 		}
-		if _, got := reopened(t, one).Winner("t", "x", valueEnd); !reflect.DeepEqual(got, want) {
+		if _, got := winnerOf(t, reopened(t, one)); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: after a snapshot got %+v, want %+v", name, got, want)
 		}
 		if c.level < levelLate && one.CaptureExperiments()[0].doc.Late != nil {

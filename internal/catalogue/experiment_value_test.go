@@ -24,6 +24,15 @@ func valued(t *testing.T, level uint8) *Catalogue {
 	return c
 }
 
+func winnerOf(t *testing.T, c *Catalogue) (*experiment.VariantResult, experiment.Results) {
+	t.Helper()
+	x, r, err := c.Results("t", "x", valueEnd)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return x.Promote(&r, experiment.PromotionInput{StartedAt: int64(x.StartedAt), Now: valueEnd}), r
+}
+
 // sell counts decisions of both models. The champion sells in 10 % for 100, the challenger in 20 % for its price.
 func sell(c *Catalogue, from, to int, price float64) {
 	for i := from; i < to; i++ {
@@ -46,7 +55,7 @@ func TestAChallengerThatEarnsLessIsNotPromoted(t *testing.T) {
 	for price, want := range map[float64]bool{10: false, 51: false, 100: true} {
 		c := valued(t, levelValues)
 		sell(c, 0, 4000, price)
-		winner, r := c.Winner("t", "x", valueEnd)
+		winner, r := winnerOf(t, c)
 		if got := winner != nil; got != want {
 			t.Errorf("price %v: got promoted %v, want %v", price, got, want)
 		}

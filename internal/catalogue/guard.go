@@ -106,6 +106,12 @@ func (m *ModelRecord) promoted(metric string) (float64, bool) {
 	return v, ok
 }
 
+// AUC returns that of the model's metrics.
+func (m *ModelRecord) AUC() (auc float64, known bool) {
+	auc, known = numbers(m.Metrics)[signalAUC]
+	return auc, known
+}
+
 // numbers returns the fields of an object that are numbers; never nil.
 func numbers(object json.RawMessage) map[string]float64 {
 	var fields map[string]any

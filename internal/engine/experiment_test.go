@@ -355,7 +355,7 @@ func TestWinnerIsPromotedOnce(t *testing.T) {
 	}
 	tomorrow := now() + decision.Time(25*3600*1000)
 	stale := n.Machine.Directory.Experiments()[x.ID]
-	winner, results := n.Machine.Catalogue.Winner("t1", x.ID, tomorrow)
+	results := n.resultsAt(x.ID, tomorrow)
 	n.Experiments.PromoteWinners(n.ctx, tomorrow)
 	got, err := n.Experiments.Get("t1", x.ID)
 	if err != nil || got.Status != experiment.StatusCompleted || got.EndReason != catalogue.EndPromoted || got.Promotion == nil || !got.Promotion.Promoted || got.Promotion.ModelID != challenger.ID {
@@ -370,7 +370,7 @@ func TestWinnerIsPromotedOnce(t *testing.T) {
 	}
 	// Another leader may have found the same.
 	before := len(n.audits("t1", notifications.AuditFilter{}))
-	wantError(t, "a second promotion", n.Experiments.ProposePromotion(n.ctx, stale, winner, &results), decision.KindConflict, "")
+	wantError(t, "a second promotion", n.Experiments.ProposePromotion(n.ctx, stale, &results), decision.KindConflict, "")
 	n.Experiments.PromoteWinners(n.ctx, tomorrow)
 	if after := len(n.audits("t1", notifications.AuditFilter{})); after != before {
 		t.Errorf("%d audit entries after a second promotion, want %d", after, before)
@@ -400,6 +400,9 @@ func TestGuardRefusesTheWinner(t *testing.T) {
 		if err != nil || got.Status != experiment.StatusActive || got.Promotion == nil || got.Promotion.Promoted || got.Promotion.Reason == "" {
 			t.Fatalf("the experiment: %+v, %v", got, err)
 		}
+	}
+	if got := n.resultsAt(x.ID, tomorrow).Variants[1].HeldBack; len(got) != 1 || got[0].Reason != "refused" {
+		t.Errorf("held back by %+v, want the refusal", got)
 	}
 	if got := n.audits("t1", notifications.AuditFilter{Action: "promote"}); len(got) != 1 {
 		t.Errorf("tried %d times, want once", len(got))

@@ -3,9 +3,12 @@ package engine
 import (
 	"bytes"
 	"encoding/json"
+	"strings"
 	"testing"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/monitor"
 )
 
 // A challenger that the registry would not promote is refused at the start, not when it has won.
@@ -23,4 +26,41 @@ func TestAutoPromoteRefusesADraft(t *testing.T) {
 	wantError(t, "started later", err, decision.KindBadRequest, "challengers[0].modelId")
 	n.stand(challenger.ID, decision.RegistryChallenger)
 	n.alter(x.ID, `{"status":"active"}`)
+}
+
+// The champion's training had an AUC of 0.85 on old data, the challenger's 0.70 on new data.
+func TestAStaleChampionDoesNotHoldBackAWinner(t *testing.T) {
+	for name, c := range map[string]struct {
+		served map[string]uint32 // of 100 yeses of a model, those with a higher score than its noes
+		held   string
+	}{
+		"better in the experiment": {map[string]uint32{"one": 10, "two": 40}, ""},
+		"equal in the experiment":  {map[string]uint32{"one": 40, "two": 40}, "0.700 against 0.700 in this experiment"},
+		"not known":                {nil, "0.700 against the champion's 0.850"},
+	} {
+		n := fresh(t)
+		champion, challenger := n.rivals()
+		for m, metrics := range map[*catalogue.Model]string{champion: `{"auc":0.85,"logLoss":0.3}`, challenger: `{"auc":0.7,"logLoss":0.5}`} {
+			if _, _, err := n.Registry.UpdateModel(n.ctx, n.w(), m.ID, catalogue.ModelFields{Metrics: json.RawMessage(metrics)}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		x := n.won(champion, challenger, "")
+		tomorrow := now() + 25*oneHour
+		for _, m := range []*catalogue.Model{champion, challenger} {
+			if high, ok := c.served[m.Key]; ok {
+				d := monitor.Delta{Tenant: n.tenant, Model: m.ID, Day: int32(decision.DateOf(tomorrow)), Negatives: monitor.Counts{{50, 300}}, Positives: monitor.Counts{{50, 100 - high}, {60, high}}}
+				if err := n.Machine.Monitor.Add(&d, tomorrow); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		n.Experiments.PromoteWinners(n.ctx, tomorrow)
+		if got := n.get(challenger.ID).RegistryStatus; (got == decision.RegistryChampion) != (c.held == "") {
+			t.Errorf("%s: the challenger is %s", name, got)
+		}
+		if got := n.resultsAt(x.ID, tomorrow).Variants[1].HeldBack; c.held == "" && got != nil || c.held != "" && (len(got) != 1 || !strings.Contains(got[0].Message, c.held)) {
+			t.Errorf("%s: held back by %+v, want %q", name, got, c.held)
+		}
+	}
 }

@@ -1,5 +1,13 @@
 package experiment
 
+import (
+	"fmt"
+	"iter"
+	"time"
+
+	"github.com/praetor-engine/praetor/api"
+)
+
 // minLift is the relative uplift that a promotion needs.
 const minLift = 0.05
 
@@ -9,34 +17,121 @@ const rounding = 1e-9
 // PromotionInput is what a promotion depends on besides the results.
 type PromotionInput struct {
 	StartedAt, Now int64 // Unix milliseconds; StartedAt 0 is never
-	// AUC returns a model's AUC where it is known.
-	AUC func(modelID string) (auc float64, known bool)
+	// TrainedAUC has the AUC of each model's last training, ServedAUC that of the scores that it served
+	// on the days of the experiment. Both have only the models of which it is known.
+	TrainedAUC, ServedAUC map[string]float64
+	// Refusal is why the registry refused the experiment's promotion; empty: it did not.
+	Refusal string
 }
 
-// Promote returns the challenger that is to be promoted by itself, nil when there
-// is none: the experiment is active and asks for it, its split is as planned and has run for
-// promoteAfterDays, and the challenger is better than the champion by a test that
-// allows for looking all the time,
-// by 5 % of the champion's rate or more, with an AUC that is promoteThreshold
-// higher where both are known. Where the experiment has conversion values, the same test
-// must show that the challenger earns more. Late answers must not put that in doubt. Of several
-// the one that earns most or, without values, has the highest rate; of equal ones the first.
-func (d *Definition) Promote(r *Results, s PromotionInput) *VariantResult {
-	if !d.AutoPromote || r.SRM.Warning || d.Status != StatusActive || s.StartedAt == 0 ||
-		s.Now-max(s.StartedAt, r.CountedSince) < int64(d.PromoteAfterDays)*dayMillis {
-		return nil
-	}
-	var best *VariantResult
-	for i := range r.Variants {
-		v := &r.Variants[i]
-		if v.Variant == Champion || v.Variant == Holdout || v.InDoubt() || !wins(v) || !earnsMore(v) || !d.gains(v.ModelID, s) {
-			continue
-		}
-		if best == nil || merit(v) > merit(best) {
+// Promote returns the challenger that is to be promoted by itself, nil when there is none: the
+// experiment asks for it, and nothing holds the challenger back. Of several it is the one that earns
+// most or, without values, has the highest rate; of equal ones the first.
+func (d *Definition) Promote(r *Results, s PromotionInput) (best *VariantResult) {
+	for v := range d.candidates(r) {
+		if len(d.holds(r, v, &s)) == 0 && (best == nil || merit(v) > merit(best)) {
 			best = v
 		}
 	}
 	return best
+}
+
+// Explain says of each challenger what holds its promotion back. best is what Promote returned.
+func (d *Definition) Explain(r *Results, best *VariantResult, s PromotionInput) {
+	for v := range d.candidates(r) {
+		if v.HeldBack = d.holds(r, v, &s); len(v.HeldBack) == 0 && best != nil && v != best {
+			v.HeldBack = holds{}.and("other_challenger", "%s is better still, and only the best challenger is promoted", best.Variant)
+		}
+	}
+}
+
+// candidates yields the challengers of an experiment that promotes by itself and has not ended.
+func (d *Definition) candidates(r *Results) iter.Seq[*VariantResult] {
+	return func(yield func(*VariantResult) bool) {
+		if !d.AutoPromote || d.Status == StatusCompleted || d.Status == StatusArchived {
+			return
+		}
+		for i := range r.Variants {
+			if v := &r.Variants[i]; v.Variant != Champion && v.Variant != Holdout && !yield(v) {
+				return
+			}
+		}
+	}
+}
+
+type holds []api.PromotionHold
+
+func (h holds) and(reason, format string, args ...any) holds {
+	return append(h, api.PromotionHold{Reason: reason, Message: fmt.Sprintf(format, args...)})
+}
+
+// holds returns all reasons against the promotion of a challenger. They decide and they explain, so
+// the results cannot leave one out.
+func (d *Definition) holds(r *Results, v *VariantResult, s *PromotionInput) (h holds) {
+	if s.Refusal != "" {
+		h = h.and("refused", "the registry refused the promotion (%s); it is tried again after the next change of the experiment", s.Refusal)
+	}
+	if due := max(s.StartedAt, r.CountedSince) + int64(d.PromoteAfterDays)*dayMillis; d.Status != StatusActive || s.StartedAt == 0 {
+		h = h.and("not_active", "the experiment is not active")
+	} else if s.Now < due {
+		h = h.and("too_early", "the earliest time is %s UTC (promoteAfterDays)", time.UnixMilli(due).UTC().Format("2006-01-02 15:04"))
+	}
+	if r.SRM.Warning {
+		h = h.and("split", "the customers are not divided as planned; find the cause, then start a new experiment")
+	}
+	return d.aucHolds(verdictHolds(h, r, v), v, s)
+}
+
+// verdictHolds adds the first reason why the results do not show a winner. That needs a test that
+// allows for looking all the time, and 5 % more than the champion's rate; a lift over nothing is enough.
+func verdictHolds(h holds, r *Results, v *VariantResult) holds {
+	switch {
+	case r.MixedSplits:
+		return h.and("split", "the counts are of several splits; change the split to count again")
+	case v.InDoubt():
+		return h.and("late_answers", "late answers could change the verdict; make the reward window longer, and start a new experiment")
+	case v.DaysWarning != nil:
+		return h.and("days", "some days put the verdict in doubt; check that the acceptances of all variants arrive")
+	case !v.Anytime.Conclusive && r.Answers.Warning:
+		return h.and("undecided", "lost answers could explain the difference; check that the answers of all variants arrive")
+	case !v.Anytime.Conclusive:
+		return h.and("undecided", "the difference to the champion's rate may still be chance")
+	case v.Uplift <= 0:
+		return h.and("lower_rate", "its rate is lower than the champion's")
+	case v.RelativeUplift != nil && *v.RelativeUplift < minLift-rounding:
+		return h.and("small_uplift", "its rate is %.2f %% above the champion's, and 5 %% are needed", 100**v.RelativeUplift)
+	case v.Value != nil && v.Value.Missing:
+		return h.and("value", "one variant has no conversion values; send them with all successes or with none")
+	case !earnsMore(v):
+		return h.and("value", "its rate is higher, but it is not shown to earn more")
+	}
+	return h
+}
+
+// aucHolds adds the reason that the AUC is not promoteThreshold higher. The trainings may have had
+// different data, so a gain in the served scores is enough too. A served AUC alone holds nobody back:
+// a model that finds a good offer for everybody has a high rate and a low AUC.
+func (d *Definition) aucHolds(h holds, v *VariantResult, s *PromotionInput) holds {
+	gains := func(aucs map[string]float64) bool {
+		return aucs[v.ModelID]-aucs[d.ChampionModelID] >= d.PromoteThreshold-rounding
+	}
+	served := d.KnownOfBoth(s.ServedAUC, v)
+	if !d.KnownOfBoth(s.TrainedAUC, v) || gains(s.TrainedAUC) || served && gains(s.ServedAUC) {
+		return h
+	}
+	live := "not known yet for the scores served in this experiment"
+	if served {
+		live = fmt.Sprintf("%.3f against %.3f in this experiment", s.ServedAUC[v.ModelID], s.ServedAUC[d.ChampionModelID])
+	}
+	return h.and("auc", "its AUC must be %v higher (promoteThreshold): it is %.3f against the champion's %.3f in their last trainings, and %s; train both again, or promote it yourself if it wins",
+		d.PromoteThreshold, s.TrainedAUC[v.ModelID], s.TrainedAUC[d.ChampionModelID], live)
+}
+
+// KnownOfBoth reports whether the figures have a challenger's model and the champion's.
+func (d *Definition) KnownOfBoth(figures map[string]float64, v *VariantResult) bool {
+	_, challenger := figures[v.ModelID]
+	_, champion := figures[d.ChampionModelID]
+	return challenger && champion
 }
 
 // merit orders winners. All variants of an experiment have a value, or none has.
@@ -47,20 +142,8 @@ func merit(v *VariantResult) float64 {
 	return v.Rate
 }
 
-// wins reports whether the variant is better by enough. A lift over nothing is
-// enough.
-func wins(v *VariantResult) bool {
-	return v.Anytime.Conclusive && v.Uplift > 0 && (v.RelativeUplift == nil || *v.RelativeUplift >= minLift-rounding)
-}
-
 // earnsMore reports whether the variant is shown to earn more, or the experiment has no values. A mean
 // that is only not lower would not do: with a look every few seconds, chance lifts it there at some time.
 func earnsMore(v *VariantResult) bool {
 	return v.Value == nil || v.Value.Anytime != nil && v.Value.Anytime.Conclusive && v.Value.Anytime.Lower > 0
-}
-
-func (d *Definition) gains(modelID string, s PromotionInput) bool {
-	challenger, known := s.AUC(modelID)
-	champion, also := s.AUC(d.ChampionModelID)
-	return !known || !also || challenger-champion >= d.PromoteThreshold-rounding
 }

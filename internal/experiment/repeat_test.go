@@ -30,7 +30,7 @@ func TestOneCustomerDecidesNothing(t *testing.T) {
 			}
 			r := p.Evaluate(Counts(0, new(Tally), &champion, &challenger)).Variants[1]
 			conclusive += count(r.Anytime.Conclusive)
-			won += count(wins(&r))
+			won += count(verdictHolds(nil, &Results{}, &r) == nil)
 			mean += r.Rate / runs
 		}
 		t.Logf("%d customers, champion at %v: rate %.3f, %d of %d conclusive, %d won", c.customers, c.rate, mean, conclusive, runs, won)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/praetor-engine/praetor/api"
@@ -195,6 +196,14 @@ func TestPromote(t *testing.T) {
 		Challengers: []Challenger{{"m1", 30_00}, {"m2", 30_00}},
 	}
 	const start = 1000 * dayMillis
+	reasons := map[string]string{
+		"the best of two": "other_challenger", "all below the threshold": "auc", "paused": "not_active", "too early": "too_early",
+		"significant, 4.9 % better": "small_uplift", "not significant": "undecided", "significantly worse": "lower_rate",
+		"the split is not as planned": "split", "refused": "refused",
+	}
+	served := func(aucs map[string]float64) func(*Definition, *PromotionInput) {
+		return func(_ *Definition, s *PromotionInput) { s.ServedAUC = aucs }
+	}
 	for _, c := range []struct {
 		name   string
 		counts []Count
@@ -207,6 +216,9 @@ func TestPromote(t *testing.T) {
 		{"exactly the threshold", better, nil, map[string]float64{"m0": 0.8, "m2": 0.82}, "m2"},
 		{"no AUC of the champion", better, nil, map[string]float64{"m1": 0.1, "m2": 0.1}, "m2"},
 		{"all below the threshold", better, nil, map[string]float64{"m0": 0.8, "m1": 0.8, "m2": 0.8}, ""},
+		{"a stale champion", better, served(map[string]float64{"m0": 0.55, "m1": 0.7, "m2": 0.56}), map[string]float64{"m0": 0.9, "m1": 0.7, "m2": 0.7}, "m1"},
+		{"a low served AUC alone", better, served(map[string]float64{"m0": 0.7, "m2": 0.5}), nil, "m2"},
+		{"refused", better, func(_ *Definition, s *PromotionInput) { s.Refusal = "psi" }, nil, ""},
 		{"not asked for", better, func(d *Definition, _ *PromotionInput) { d.AutoPromote = false }, nil, ""},
 		{"paused", better, func(d *Definition, _ *PromotionInput) { d.Status = StatusPaused }, nil, ""},
 		{"too early", better, func(_ *Definition, s *PromotionInput) { s.Now-- }, nil, ""},
@@ -222,7 +234,7 @@ func TestPromote(t *testing.T) {
 		{"of equal ones the first", []Count{{}, better[1], better[2], better[2]}, nil, nil, "m1"},
 	} {
 		d := definition
-		s := PromotionInput{StartedAt: start, Now: start + 14*dayMillis, AUC: func(id string) (float64, bool) { v, ok := c.auc[id]; return v, ok }}
+		s := PromotionInput{StartedAt: start, Now: start + 14*dayMillis, TrainedAUC: c.auc}
 		if c.change != nil {
 			c.change(&d, &s)
 		}
@@ -232,6 +244,16 @@ func TestPromote(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: %q is promoted, want %q", c.name, got, c.want)
+		}
+		winner := d.Promote(&results, s)
+		d.Explain(&results, winner, s)
+		for _, v := range results.Variants[1:] {
+			if held := d.AutoPromote && v.ModelID != c.want; held != (v.HeldBack != nil) {
+				t.Errorf("%s: %s is held back by %+v", c.name, v.ModelID, v.HeldBack)
+			}
+		}
+		if want, ok := reasons[c.name]; ok && !slices.ContainsFunc(results.Variants[1].HeldBack, func(h api.PromotionHold) bool { return h.Reason == want }) {
+			t.Errorf("%s: m1 is held back by %+v, want %s", c.name, results.Variants[1].HeldBack, want)
 		}
 		if results.CountedSince = start + 1; d.Promote(&results, s) != nil {
 			t.Errorf("%s: promoted before the new split has run for promoteAfterDays", c.name)
@@ -246,7 +268,7 @@ func TestOfSeveralWinnersTheOneThatEarnsMostIsPromoted(t *testing.T) {
 		return VariantResult{Variant: id, ModelID: id, Rate: rate, Uplift: rate - 0.1, Anytime: better, Value: &api.VariantValue{Mean: mean, Anytime: &better}}
 	}
 	r := Results{Variants: []VariantResult{winner("often", 0.2, 7), winner("rich", 0.15, 14), winner("neither", 0.14, 6)}}
-	got := d.Promote(&r, PromotionInput{StartedAt: 1, Now: 2, AUC: func(string) (float64, bool) { return 0, false }})
+	got := d.Promote(&r, PromotionInput{StartedAt: 1, Now: 2})
 	if got == nil || got.ModelID != "rich" {
 		t.Errorf("got %+v, want rich", got)
 	}

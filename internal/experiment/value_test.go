@@ -104,7 +104,7 @@ func TestValuesOfOneVariantDecideNothing(t *testing.T) {
 			}
 		}
 		r := p.Evaluate(Counts(0, tallies...))
-		winner := d.Promote(&r, PromotionInput{StartedAt: 1, Now: 2, AUC: func(string) (float64, bool) { return 0, false }})
+		winner := d.Promote(&r, PromotionInput{StartedAt: 1, Now: 2})
 		if got := r.Variants[1].Verdict(); got != c.verdict || (winner != nil) != (c.verdict == "better") {
 			t.Errorf("values of %s: got %q and promoted %v, want %q", c.name, got, winner != nil, c.verdict)
 		}

@@ -95,6 +95,17 @@ func (l *Life) Line(days int, now decision.Time) Line {
 	return r
 }
 
+// ServedAUC returns the AUC of the scores that were served on the days from one to another; known is
+// false with fewer than 50 yeses or 50 noes.
+func (l *Life) ServedAUC(from, to Date) (auc float64, known bool) {
+	if l == nil {
+		return 0, false
+	}
+	s := l.sum(from, to)
+	auc, _ = AUC(&s.Joined[1], &s.Joined[0])
+	return auc, min(s.Joined[0].Total(), s.Joined[1].Total()) >= leastClass
+}
+
 // figures of the sum of days; the PSI is that of the days from one to another.
 func (l *Life) figures(s *Day, psiFrom, psiTo Date) Figures {
 	negatives, positives := &s.Joined[0], &s.Joined[1]

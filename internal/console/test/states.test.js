@@ -192,6 +192,7 @@ state("a test has no winner where rate and value disagree", async ({ api, says }
   await api("POST", "v1/respond/bulk", { outcomes: await times(100, () => ({ customerId: "heavy", modelId: ids[2], outcome: "dismiss" })) });
   const text = await says(`tests/${id}`, /Dear earns more, but is accepted less/, /earns 12\.00 against the champion's 3\.00/, /Cheap earns less, but is accepted more/, /Value to champion/);
   assert.match(text, /becomes the champion by itself from \d+ \w+ on[^]*\+\d+ left out[^]*Answers are left out/);
+  assert.match(text, /Dear is not promoted by itself: its rate is lower[^]*Cheap is not promoted by itself: its rate is higher, but it is not shown to earn more/);
   assert.doesNotMatch(text, /you may stop|better|worse|Make \w+ the champion/);
   await says("today", /Dear earns more/);
 });

@@ -34,6 +34,9 @@ type Results struct {
 	experiment.Results
 	// Shadow is what this node scored of all its variants.
 	Shadow scoring.ShadowResults
+	// Winner is the variant whose promotion is due; nil: none.
+	Winner    *experiment.VariantResult
+	servedAUC map[string]float64
 }
 
 // List lists a tenant's experiments.
@@ -127,8 +130,15 @@ func (s *Experiments) Results(tenant, id string, at decision.Time) (Results, err
 	if err != nil {
 		return Results{}, err
 	}
+	in := s.promotionInput(tenant, x, &r, at)
+	winner := x.Promote(&r, in)
 	s.checkDays(tenant, x, &r)
-	return Results{Experiment: x, Results: r, Shadow: s.scoring.Shadow(s.Machine.Directory.Experiment(x.ID), r.Variants)}, nil
+	x.Explain(&r, winner, in)
+	if winner != nil && winner.HeldBack != nil { // by its days; the second best does not take its place
+		winner = nil
+	}
+	shadow := s.scoring.Shadow(s.Machine.Directory.Experiment(x.ID), r.Variants)
+	return Results{Experiment: x, Results: r, Shadow: shadow, Winner: winner, servedAUC: in.ServedAUC}, nil
 }
 
 // ResultsByDay returns the figures of an experiment's variants by day, newest first.

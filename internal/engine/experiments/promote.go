@@ -27,18 +27,12 @@ func (s *Experiments) PromoteWinners(ctx context.Context, at decision.Time) {
 		if !x.AutoPromote {
 			continue
 		}
-		s.Machine.RLock()
-		winner, results := s.Machine.Catalogue.Winner(x.TenantID, x.ID, at)
-		shown, err := s.Machine.Catalogue.Experiment(x.TenantID, x.ID)
-		s.Machine.RUnlock()
-		if winner == nil || err != nil {
+		r, err := s.Results(x.TenantID, x.ID, at)
+		if err != nil || r.Winner == nil {
 			continue
 		}
-		if s.checkDays(x.TenantID, shown, &results); winner.DaysWarning != nil { // the winner is one of the results
-			continue
-		}
-		log := s.Log.Info().Str("tenant", x.TenantID).Str("experiment", x.Key).Str("model", winner.ModelID)
-		if err := s.ProposePromotion(ctx, x, winner, &results); err != nil {
+		log := s.Log.Info().Str("tenant", x.TenantID).Str("experiment", x.Key).Str("model", r.Winner.ModelID)
+		if err := s.ProposePromotion(ctx, x, &r); err != nil {
 			log.Err(err).Msg("the winner of an experiment was not promoted")
 			continue
 		}
@@ -47,8 +41,33 @@ func (s *Experiments) PromoteWinners(ctx context.Context, at decision.Time) {
 	}
 }
 
-// ProposePromotion promotes a winner, unless its experiment was changed since x.
-func (s *Experiments) ProposePromotion(ctx context.Context, x *machine.Experiment, winner *experiment.VariantResult, r *experiment.Results) error {
+// promotionInput collects what a promotion depends on besides the results.
+func (s *Experiments) promotionInput(tenant string, x *catalogue.Experiment, r *experiment.Results, at decision.Time) experiment.PromotionInput {
+	in := experiment.PromotionInput{StartedAt: int64(x.StartedAt), Now: int64(at)}
+	if !x.AutoPromote {
+		return in
+	}
+	if x.Promotion != nil {
+		in.Refusal = x.Promotion.Reason
+	}
+	in.TrainedAUC, in.ServedAUC = map[string]float64{}, map[string]float64{}
+	from := decision.DateOf(max(x.StartedAt, decision.Time(r.CountedSince)))
+	for _, id := range x.Models() {
+		if mr, err := s.Machine.Directory.Find(tenant, id); err == nil {
+			if auc, known := mr.Record().AUC(); known {
+				in.TrainedAUC[id] = auc
+			}
+		}
+		if auc, known := s.Machine.Monitor.Life(tenant, id).ServedAUC(from, decision.DateOf(at)); known && x.StartedAt != 0 {
+			in.ServedAUC[id] = auc
+		}
+	}
+	return in
+}
+
+// ProposePromotion promotes the winner of the results, unless its experiment was changed since x.
+func (s *Experiments) ProposePromotion(ctx context.Context, x *machine.Experiment, r *Results) error {
+	winner := r.Winner
 	metrics := map[string]float64{
 		"experiment.samples": float64(winner.Samples), "experiment.rate": winner.Rate, "experiment.uplift": winner.Uplift,
 		"experiment.pValue": winner.PValue,
@@ -58,11 +77,20 @@ func (s *Experiments) ProposePromotion(ctx context.Context, x *machine.Experimen
 			metrics["experiment.championRate"] = r.Variants[i].Rate
 		}
 	}
+	thresholds := catalogue.DefaultThresholds()
+	if r.KnownOfBoth(r.servedAUC, winner) {
+		challenger, champion := r.servedAUC[winner.ModelID], r.servedAUC[r.ChampionModelID]
+		metrics["experiment.auc"], metrics["experiment.championAuc"] = challenger, champion
+		if challenger >= champion*(1-thresholds.MaxAUCDrop) {
+			// The guard's bound holds on the same days. It need not compare trainings on different data.
+			thresholds.MaxAUCDrop, thresholds.MaxLogLossRise = 1, nil
+		}
+	}
 	h := &command.Header{Kind: command.KindPromoteChallenger, Tenant: x.TenantID, RequestID: core.NewID("promote")}
 	p, _, err := core.Do[catalogue.ExperimentPromotion](ctx, s.Core, h, command.PromoteChallenger{
 		ID: x.ID, Revision: x.Revision, ModelID: winner.ModelID,
 		Transition: catalogue.Transition{
-			To: decision.RegistryChampion, Actor: "experiment " + x.Key, Metrics: metrics, Thresholds: catalogue.DefaultThresholds(),
+			To: decision.RegistryChampion, Actor: "experiment " + x.Key, Metrics: metrics, Thresholds: thresholds,
 		},
 	})
 	if err == nil && !p.Promoted {

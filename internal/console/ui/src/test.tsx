@@ -31,6 +31,7 @@ function Experiment({ id }: { id: string }) {
       {unanswered && <p><em>{e.family}</em> has no champion: requests to the family get an error and no score.</p>}
       {isOpen(e) && <Stopped experiment={e} />}
       {e.promotion && !e.promotion.promoted ? <p class="quiet">Its winner was not promoted by itself: {e.promotion.reason}</p> : e.autoPromote && (isOpen(e) || e.status === "draft") && <p class="why">{automatic(e, r)}</p>}
+      {e.status === "active" && r && <HeldBack results={r} names={names} />}
       <Panel title="Variants" note="how often each is accepted, with the range that chance explains" of={results}>{(d) => <Variants results={d} names={names} champion={family?.champion?.modelId} />}</Panel>
       {r && <Days results={r} names={names} />}
     </div>
@@ -42,6 +43,14 @@ function automatic(e: any, results: any): string {
   const from = ends({ ...e, startedAt: results?.countedSince ?? e.startedAt });
   const when = !e.startedAt ? ` after ${plural(e.promoteAfterDays, "day")}` : from > Date.now() ? ` from ${day(from)} on` : "";
   return `While the test runs, a winner becomes the champion by itself${when}. It must be accepted at least 5\u202f% more often than the champion, and pass the other checks of a promotion.`;
+}
+
+/** Why no challenger becomes the champion by itself. The paragraph above has a refusal, and the first day. */
+function HeldBack({ results, names }: Named) {
+  return <div>{results.variants.map((v: any) => {
+    const reasons = (v.heldBack ?? []).filter((h: any) => h.reason !== "refused" && h.reason !== "too_early");
+    return reasons.length > 0 && <p>{names.get(v.modelId) ?? v.variant} is not promoted by itself: {reasons.map((h: any) => h.message).join(". Also, ")}.</p>;
+  })}</div>;
 }
 
 /** Why a winner has no button. A deleted one has no name. */

@@ -18,6 +18,9 @@ const LevelOverlaps = 9
 // LevelEraseVisitor is the level from which the erasure of a customer removes the visitor with its id.
 const LevelEraseVisitor = 11
 
+// LevelWinner is the level from which the training of a mab stores its winner.
+const LevelWinner = 13
+
 // ForgetVisitors frees what an optimization remembers of its visitors.
 type ForgetVisitors struct {
 	ID string `json:"id" since:"11"` // of the optimization

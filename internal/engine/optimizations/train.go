@@ -103,6 +103,7 @@ func (t *training) learn(ctx context.Context, j *jobs.Job, begun *machine.BegunT
 	}
 	plan := t.rt.Plan
 	t.options.Seed, t.options.Weighted = begun.Model.Run, table.Weighted()
+	t.options.WinnerByChance = t.optimizations.Node.Level() < command.LevelWinner
 	trained, err := posterior.Train(ctx, plan.Space, plan.Model, plan.Reward, table.Observed(), t.options)
 	if err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 type arm struct {
 	a, b, mean, weight float64
 	seen               bool
+	trials, rewards    float64 // of boolean rewards
 }
 
 // arms is the belief of MAB.
@@ -58,7 +59,7 @@ func newArm(o *factorial.Observed, numeric bool, mean, variance float64) arm {
 	n := o.Trials()
 	if !numeric {
 		a, b := 1+o.Sum, 1+n-o.Sum
-		return arm{a: a, b: b, mean: a / (a + b), seen: o.N > 0}
+		return arm{a: a, b: b, mean: a / (a + b), seen: o.N > 0, trials: n, rewards: o.Sum}
 	}
 	p := arm{a: priorShape, b: variance * (priorShape - 1), mean: mean, weight: priorWeight, seen: o.N > 0}
 	if !(n > 0) {

@@ -30,6 +30,9 @@
 // that were seen most have one, and all others share a row for the mean of the
 // contexts that were seen.
 //
+// A completed optimization serves the winner of each row: the variant that is best most
+// often or, of a MAB with boolean rewards, that with the highest shrunk rate (winner.go).
+//
 // # Cost
 //
 // With c observed pairs of variant and cell, K effects in each, p parameters that

@@ -19,6 +19,7 @@ const format = 2
 //	count of rows, each its share and its runs: variants' distances, lengths
 //	per variant: exposures, trials, rewards, mean, lower, upper
 //	expected mean, lower, upper; per design factor its importance
+//	per row its winner, if the training chose them      since level 13 of the log
 func (t *Trained) Append(b []byte) []byte {
 	b = append(b, format, byte(t.model), byte(t.reward))
 	b = wire.AppendUvarint(b, uint64(t.draws))
@@ -48,6 +49,9 @@ func (t *Trained) Append(b []byte) []byte {
 	b = t.expected.append(b)
 	for _, x := range t.importance {
 		b = wire.AppendFloat(b, x)
+	}
+	for _, v := range t.chosen {
+		b = wire.AppendUvarint(b, uint64(v))
 	}
 	return b
 }
@@ -104,6 +108,9 @@ func Decode(s *factorial.Space, state string) (*Trained, error) {
 	for f := range t.importance {
 		t.importance[f] = r.Float()
 	}
+	if r.Len() > 0 {
+		t.readWinners(&r, s)
+	}
 	if err := r.Close(); err != nil {
 		return nil, fmt.Errorf("posterior: %w", err)
 	}
@@ -126,6 +133,16 @@ func (t *Trained) readBias(r *wire.Reader, s *factorial.Space) {
 			r.Fail("bias %v", b)
 		}
 		t.bias = append(t.bias, b)
+	}
+}
+
+func (t *Trained) readWinners(r *wire.Reader, s *factorial.Space) {
+	for range t.rows {
+		v := r.Uvarint()
+		if v >= uint64(s.Variants()) || s.Excluded(int(v)) {
+			r.Fail("variant %d wins, which is not allowed", v)
+		}
+		t.chosen = append(t.chosen, uint16(v))
 	}
 }
 

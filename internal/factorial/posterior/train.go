@@ -38,6 +38,9 @@ type Options struct {
 	Bias  []float64 // by design factor, ≥ 0; nil for none
 	// Weighted is what the observations are worth as independent ones; nil: they are independent.
 	Weighted []factorial.Observed
+	// WinnerByChance has the variant that is best most often win in every model. Builds below level 13
+	// of the log can read the result.
+	WinnerByChance bool
 }
 
 // ParseBias returns the bias by design factor. Its error is a bad request that names
@@ -93,9 +96,13 @@ func Train(ctx context.Context, s *factorial.Space, m Model, r Reward, observed 
 		}
 	}
 	var b belief
+	var winners []uint16
 	p := everywhere()
 	if m == MAB {
-		b = newArms(s.Variants(), weighted, r == Numeric, o.Bias)
+		arms := newArms(s.Variants(), weighted, r == Numeric, o.Bias)
+		if b = arms; r == Bool && !o.WinnerByChance {
+			winners = []uint16{arms.winner(s.Allowed())}
+		}
 	} else {
 		fit, err := newRegression(s, weighted, r == Numeric, o.Bias)
 		if err != nil {
@@ -114,7 +121,7 @@ func Train(ctx context.Context, s *factorial.Space, m Model, r Reward, observed 
 	t := &Trained{
 		model: m, reward: r, draws: uint32(o.Draws), bias: slices.Clone(o.Bias),
 		cells: p.cells, rows: rows, expected: e.value, importance: importance(s, b, p),
-		variants: make([]Variant, s.Variants()),
+		variants: make([]Variant, s.Variants()), chosen: winners,
 	}
 	for v := range t.variants {
 		t.variants[v].Expected = e.variants[v]

@@ -18,6 +18,7 @@ type Trained struct {
 	variants   []Variant
 	expected   Estimate
 	importance []float64
+	chosen     []uint16 // the winners by row; nil: those that are best most often
 
 	winners   []uint16 // by row
 	exposures uint64
@@ -54,6 +55,7 @@ func (t *Trained) derive(s *factorial.Space) {
 			t.variants[row.runs[i].variant].ProbBest += row.share * float64(row.count(i)) / float64(t.draws)
 		}
 	}
+	copy(t.winners, t.chosen)
 	t.exposures, t.trials, t.rewards = 0, 0, 0
 	for v := range s.Variants() {
 		t.exposures += t.variants[v].Exposures
@@ -88,7 +90,8 @@ func (t *Trained) Chance(cell uint64, variant int) float64 {
 	return t.rows[t.rowOf(cell)].chance(variant)
 }
 
-// Winner returns the variant that is most probably the best in a context cell.
+// Winner returns the variant that a completed optimization serves in a context cell. Of a MAB with
+// boolean rewards see arms.winner; otherwise it is the one that is most probably the best.
 func (t *Trained) Winner(cell uint64) int { return int(t.winners[t.rowOf(cell)]) }
 
 // WinnerShares returns by variant the share of the visitors in whose context it is the winner, over

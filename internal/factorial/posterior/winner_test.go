@@ -1,0 +1,133 @@
+package posterior
+
+import (
+	"bytes"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/factorial"
+)
+
+// counted returns observations by variant from pairs of rewards and exposures.
+func counted(pairs ...[2]int) (observed []factorial.Observed) {
+	for v, p := range pairs {
+		observed = append(observed, factorial.Observed{Variant: v, N: uint64(p[1]), Sum: float64(p[0]), SumSq: float64(p[0])})
+	}
+	return observed
+}
+
+func TestAWinnerOfAMabHasConverted(t *testing.T) {
+	s := space(t, []int{3}, nil)
+	for name, c := range map[string]struct {
+		observed []factorial.Observed
+		want     int
+	}{
+		"few exposures":     {counted([2]int{4, 2000}, [2]int{27, 5893}, [2]int{0, 138}), 1},
+		"never shown":       {counted([2]int{20, 4000}, [2]int{20, 4000}), 0},
+		"hardly shown":      {counted([2]int{0, 1}, [2]int{20, 4000}, [2]int{21, 4000}), 2},
+		"one lucky visitor": {counted([2]int{10, 4000}, [2]int{40, 4000}, [2]int{1, 80}), 1},
+		"no reward at all":  {counted([2]int{0, 900}, [2]int{0, 10}, [2]int{0, 500}), factorial.Baseline},
+		"new and better":    {counted([2]int{200, 4000}, [2]int{220, 4000}, [2]int{12, 100}), 2},
+	} {
+		trained, err := Decode(s, string(train(t, s, MAB, Bool, c.observed, Options{Seed: 1}).Append(nil)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := trained.Winner(0); got != c.want {
+			t.Errorf("%s: got variant %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+// An optimization that an older build completed serves the same variant after an upgrade.
+func TestAWinnerByChanceStays(t *testing.T) {
+	s, observed := space(t, []int{2}, nil), counted([2]int{27, 5893}, [2]int{0, 1})
+	old := train(t, s, MAB, Bool, observed, Options{Seed: 1, WinnerByChance: true}).Append(nil)
+	if now := train(t, s, MAB, Bool, observed, Options{Seed: 1}).Append(nil); !bytes.Equal(now, append(slices.Clone(old), 0)) {
+		t.Error("the forms differ by more than the winner")
+	}
+	trained, err := Decode(s, string(old))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v := trained.Verdict(); v.Variant != 1 || v.ProbBest < 0.98 || v.Shown {
+		t.Errorf("got %+v, want variant 1, which is not shown to be best", v)
+	}
+	if _, err := Decode(s, string(append(old, 2))); err == nil {
+		t.Error("a variant that does not exist wins")
+	}
+}
+
+func TestVerdictOfContexts(t *testing.T) {
+	observed := []factorial.Observed{
+		{Variant: 0, Cell: 0, N: 3000, Sum: 600}, {Variant: 1, Cell: 0, N: 3000, Sum: 300},
+		{Variant: 0, Cell: 1, N: 1000, Sum: 100}, {Variant: 1, Cell: 1, N: 1000, Sum: 200},
+	}
+	s := space(t, []int{2}, []int{2})
+	if v := train(t, s, CMAB, Bool, observed, Options{Seed: 1}).Verdict(); v.Variant != -1 || !v.Shown {
+		t.Errorf("got %+v, want several winners that are shown", v)
+	}
+	observed[3].Sum = 100
+	if v := train(t, s, CMAB, Bool, observed, Options{Seed: 1}).Verdict(); v.Shown || math.Abs(v.ProbBest-0.9) > 0.05 {
+		t.Errorf("a quarter of the visitors has equal variants: got %+v, want about 0.9", v)
+	}
+}
+
+// choices are percentages of the winners of one rule.
+type choices struct {
+	right, unconverted float64
+	regret             float64 // of the best variant's rate
+	shown, wrongShown  float64
+}
+
+// completions simulates mabs that are trained after each tenth of their visitors, and then completed.
+// The log-odds of the variants are normal around those of rate.
+func completions(t *testing.T, runs, variants, visitors, draws int, rate, spread float64) (byChance, shrunk choices) {
+	s, each := space(t, []int{variants}, nil), 100/float64(runs)
+	for run := range uint64(runs) {
+		rng, truth, observed := rand.New(rand.NewPCG(run, 77)), make([]float64, variants), make([]factorial.Observed, variants)
+		for v := range truth {
+			truth[v], observed[v].Variant = 1/(1+(1-rate)/rate*math.Exp(spread*rng.NormFloat64())), v
+		}
+		choose := func() int { return rng.IntN(variants) }
+		for range 10 {
+			for range visitors / 10 {
+				o := &observed[choose()]
+				if o.N++; rng.Float64() < truth[o.Variant] {
+					o.Sum++
+				}
+			}
+			rows, _ := allocate(t.Context(), s, newArms(variants, observed, false, nil), everywhere(), newVariates(rng.Uint64(), 1), 64)
+			choose = func() int { return rows[0].at(rng.Uint32N(64)) }
+		}
+		trained, best := train(t, s, MAB, Bool, observed, Options{Seed: run, Draws: draws}), slices.Max(truth)
+		for _, c := range []*choices{&shrunk, &byChance} {
+			v := trained.Verdict()
+			c.regret += each * (1 - truth[v.Variant]/best)
+			right := spread > 0 && truth[v.Variant] == best
+			for share, is := range map[*float64]bool{&c.right: right, &c.unconverted: observed[v.Variant].Sum == 0, &c.shown: v.Shown, &c.wrongShown: v.Shown && !right} {
+				if is {
+					*share += each
+				}
+			}
+			trained.winners[0] = uint16(trained.rows[0].winner())
+		}
+	}
+	return byChance, shrunk
+}
+
+func TestWinnersAgainstTheTruth(t *testing.T) {
+	old, now := completions(t, 100, 32, 6000, 256, 0.002, 0.6)
+	if now.regret > old.regret-3 || now.right < old.right || now.unconverted > 0 {
+		t.Errorf("rare rewards: got %+v, want better than %+v", now, old)
+	}
+	old, now = completions(t, 100, 8, 6000, 256, 0.2, 0.6)
+	if now.regret > old.regret+0.1 || now.shown < 30 || now.wrongShown > 1 {
+		t.Errorf("common rewards: got %+v, want no worse than %+v, and often shown", now, old)
+	}
+	if _, now = completions(t, 200, 2, 6000, 256, 0.02, 0); now.shown > 5 {
+		t.Errorf("equal variants: %.1f %% are shown to be best, want at most 5", now.shown)
+	}
+}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/json"
+	"fmt"
 	"time"
 )
 
@@ -65,6 +66,26 @@ type Optimization struct {
 	Summary     *OptimizationSummary `json:"summary"`      // nil until trained
 	CreatedAt   time.Time            `json:"created_at"`
 	UpdatedAt   time.Time            `json:"updated_at"`
+	Winner      *Winner              `json:"winner,omitempty"` // of a completed one that was trained; not in lists
+}
+
+// Winner is what an optimization serves when it is completed, by its last training.
+type Winner struct {
+	Number   int     `json:"variant_number,omitempty"` // 0: the contexts have different winners
+	ProbBest float64 `json:"prob_best"`                // the chance that a visitor's winner is the best variant
+	Warning  bool    `json:"warning"`                  // it is not shown to be best
+}
+
+func (w *Winner) String() string {
+	who := "by context"
+	if w.Number > 0 {
+		who = fmt.Sprint("variant ", w.Number)
+	}
+	text := fmt.Sprintf("%s, best with a chance of %.3f", who, w.ProbBest)
+	if w.Warning {
+		text += ". It is NOT SHOWN TO BE BEST: another variant may bring more. A live optimization goes on learning"
+	}
+	return text
 }
 
 // OptimizationSummary is the result of the last training.
@@ -120,6 +141,7 @@ type OptimizationResults struct {
 	Immature       uint64             `json:"immature_exposures"`
 	Days           []OptimizationDay  `json:"days,omitempty"`         // newest first, where they are asked for
 	Late           *LateRewards       `json:"late_rewards,omitempty"` // nil: none
+	Winner         *Winner            `json:"winner,omitempty"`       // nil until trained
 }
 
 // LateRewards came after the conversion window of their visitors' last exposures, and count for nothing.

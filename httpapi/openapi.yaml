@@ -3426,7 +3426,7 @@ paths:
       summary: Change an optimization
       description: |
         Of a `completed` optimization everyone gets the winner of their context; an `archived` one serves nothing (409) until it is `live` again.
-        Completing is 409 if there are observations and the model was never trained.
+        Completing is 409 if there are observations and the model was never trained. Its answer has `winner`, with a `warning` if that is not shown to be best.
         Another `model_type`, `training_data_config` or `excluded_combinations` is 400.
         A limited key cannot give it the name of a family or an optimization that the key may not use (403).
       parameters:
@@ -5082,7 +5082,16 @@ components:
         summary: {$ref: "#/components/schemas/V2Summary"}
         created_at: {$ref: "#/components/schemas/V2Time"}
         updated_at: {$ref: "#/components/schemas/V2Time"}
+        winner: {$ref: "#/components/schemas/V2Winner"}
         meta: {$ref: "#/components/schemas/V2Meta"}
+    V2Winner:
+      type: object
+      description: "what is served when the optimization is completed, by its last training; absent until trained, and in an optimization that is not completed"
+      required: [prob_best, warning]
+      properties:
+        variant_number: {type: integer, format: int64, minimum: 1, description: "absent: the contexts have different winners"}
+        prob_best: {type: number, format: double, minimum: 0, maximum: 1, description: "the chance that a visitor's winner is the best variant, over the contexts as they were seen"}
+        warning: {type: boolean, description: "it is not shown to be best: prob_best is 0.99 or less, or the winner of a mab has no conversion"}
     V2OptimizationList:
       type: object
       required: [optimizations, total, meta]
@@ -5133,6 +5142,7 @@ components:
         measured_lift: {$ref: "#/components/schemas/V2MeasuredLift"}
         immature_exposures: {type: integer, format: int64, description: younger than the conversion window}
         late_rewards: {$ref: "#/components/schemas/V2LateRewards"}
+        winner: {$ref: "#/components/schemas/V2Winner"}
         days:
           type: array
           description: "with by=day: the last 92 days with an exposure, in UTC, newest first; absent where the observations come from a warehouse"

@@ -12,6 +12,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/optimizations"
+	"github.com/praetor-engine/praetor/internal/factorial/posterior"
 	"github.com/praetor-engine/praetor/internal/optimization"
 )
 
@@ -25,6 +26,11 @@ type optimizationAnswer struct {
 	Summary     *api.OptimizationSummary `json:"summary"`
 	CreatedAt   timeV2                   `json:"created_at"`
 	UpdatedAt   timeV2                   `json:"updated_at"`
+	Winner      *api.Winner              `json:"winner,omitempty"`
+}
+
+func answerOfVerdict(v posterior.Verdict) *api.Winner {
+	return &api.Winner{Number: v.Variant + 1, ProbBest: v.ProbBest, Warning: !v.Shown}
 }
 
 func answerOfOptimization(d *optimizations.Detail) *optimizationAnswer {
@@ -78,12 +84,12 @@ func (s *Server) createOptimization(rq *request) error {
 		return err
 	}
 	d, receipt, err := s.engine.Optimizations.Create(rq.ctx, rq.write(), definition)
-	return rq.replyOptimization(fasthttp.StatusCreated, d, receipt, err)
+	return s.replyOptimization(rq, fasthttp.StatusCreated, d, receipt, err)
 }
 
 func (s *Server) getOptimization(rq *request) error {
 	d, err := s.engine.Optimizations.Get(rq.tenant(), rq.about)
-	return rq.replyOptimization(fasthttp.StatusOK, d, core.Receipt{}, err)
+	return s.replyOptimization(rq, fasthttp.StatusOK, d, core.Receipt{}, err)
 }
 
 func (s *Server) updateOptimization(rq *request) error {
@@ -95,7 +101,7 @@ func (s *Server) updateOptimization(rq *request) error {
 		return err
 	}
 	d, receipt, err := s.engine.Optimizations.Update(rq.ctx, rq.write(), rq.param(), changes)
-	return rq.replyOptimization(fasthttp.StatusOK, d, receipt, err)
+	return s.replyOptimization(rq, fasthttp.StatusOK, d, receipt, err)
 }
 
 // checkUnchanged refuses other values of fields that cannot be changed. A client may send back what it got.
@@ -130,12 +136,18 @@ func (s *Server) forgetVisitors(rq *request) error {
 	return rq.replyDeleted(s.engine.Optimizations.ForgetVisitors(rq.ctx, rq.write(), rq.param()))
 }
 
-func (rq *request) replyOptimization(status int, d *optimizations.Detail, receipt core.Receipt, err error) error {
+func (s *Server) replyOptimization(rq *request, status int, d *optimizations.Detail, receipt core.Receipt, err error) error {
 	if err != nil {
 		return err
 	}
 	rq.wrote(receipt)
-	return rq.replyV2(status, answerOfOptimization(d))
+	answer := answerOfOptimization(d)
+	if d.Status == optimization.Completed {
+		if v, ok := s.engine.Optimizations.Verdict(rq.tenant(), d.ID); ok {
+			answer.Winner = answerOfVerdict(v)
+		}
+	}
+	return rq.replyV2(status, answer)
 }
 
 // addDay adds what was counted on a day.
@@ -194,7 +206,7 @@ func (s *Server) optimizationResults(rq *request) error {
 		answer.Days = dayResults(&r, s.clusterTime())
 	}
 	if r.Trained != nil {
-		answer.Importance = map[string]float64{}
+		answer.Winner, answer.Importance = answerOfVerdict(r.Trained.Verdict()), map[string]float64{}
 		for f, share := range r.Trained.FactorImportance() {
 			answer.Importance[r.Plan.Space.Design[f].Name] = share
 		}

@@ -253,8 +253,8 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 	if n := len(r.Variants) - len(rows); n > 0 {
 		fmt.Fprintf(w, "and %d more\n", n)
 	}
-	if v := r.Variants; len(v) > 0 && v[0].Mean != nil && v[0].Weight > 0 && v[0].Conversions == 0 {
-		fmt.Fprintf(w, "variant %d leads WITHOUT A REWARD, so it is not shown to be better: let the optimization run before you complete it\n", v[0].Number)
+	if r.Winner != nil {
+		fmt.Fprintf(w, "\nwinner       %s\n", r.Winner)
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Importance)) {
 		fmt.Fprintf(w, "\nimportance   %s %.4f", name, r.Importance[name])
@@ -293,6 +293,9 @@ func (c *optimizationsStatus) Run(ctx limited, env *environment, engine *client.
 	changed, err := engine.Optimizations.Update(ctx, o.ID, api.OptimizationPatch{Status: &c.Status})
 	if err != nil {
 		return err
+	}
+	if changed.Winner != nil {
+		return c.print(env, changed, "%s is %s; winner: %s\n", changed.Name, changed.Status, changed.Winner)
 	}
 	return c.print(env, changed, "%s is %s\n", changed.Name, changed.Status)
 }

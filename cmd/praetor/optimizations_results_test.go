@@ -19,22 +19,15 @@ func TestResultsOfAnOptimizationNameItsReward(t *testing.T) {
 	}
 }
 
-// Where rewards are rare, a variant can lead because little is known of it.
-func TestResultsWarnOfALeaderWithoutARewardOfItsOwn(t *testing.T) {
-	check := func(name string, leader api.VariantFigures, want bool) {
-		t.Helper()
-		leader.Number, leader.Variant = 3, []byte(`{"h":"c"}`)
-		other := api.VariantFigures{Number: 2, Variant: []byte(`{"h":"b"}`), Exposures: 5893, Conversions: 27, Weight: 0.9 * leader.Weight}
+func TestResultsWarnOfAWinnerThatIsNotShownToBeBest(t *testing.T) {
+	for want, winner := range map[string]api.Winner{
+		"variant 3, best with a chance of 0.480. It is NOT SHOWN": {Number: 3, ProbBest: 0.48, Warning: true},
+		"by context, best with a chance of 0.995\n":               {ProbBest: 0.995},
+	} {
 		var out strings.Builder
-		err := printOptimizationResults(&out, &api.Optimization{}, &api.OptimizationResults{Variants: []api.VariantFigures{other, leader}})
-		if got := strings.Contains(out.String(), "variant 3 leads WITHOUT A REWARD"); err != nil || got != want {
-			t.Errorf("%s: got %q, %v, want a warning: %v", name, out.String(), err, want)
+		err := printOptimizationResults(&out, &api.Optimization{}, &api.OptimizationResults{Winner: &winner})
+		if err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("got %q, %v, want %q", out.String(), err, want)
 		}
 	}
-	rate := 0.007
-	trained := api.VariantFigures{Exposures: 138, Weight: 0.52, Mean: &rate, Lower: &rate, Upper: &rate}
-	check("no reward", trained, true)
-	trained.Conversions = 1
-	check("a reward", trained, false)
-	check("not trained", api.VariantFigures{Exposures: 138, Weight: 0.5}, false)
 }

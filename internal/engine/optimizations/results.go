@@ -41,6 +41,15 @@ func (s *Optimizations) State(tenant, modelID string) (State, error) {
 	return state, nil
 }
 
+// Verdict judges the winner of an optimization's last training; ok is false without one.
+func (s *Optimizations) Verdict(tenant, id string) (v posterior.Verdict, ok bool) {
+	o, err := s.Optimizer(tenant, id)
+	if err != nil || o.view.Trained == nil {
+		return v, false
+	}
+	return o.view.Trained.Verdict(), true
+}
+
 // VariantCount is what was seen of a variant.
 type VariantCount struct {
 	Exposures uint64

@@ -1,7 +1,7 @@
 // One optimization: whether it learns, what it has brought, and its variants.
 import { h } from "preact";
 import { useState } from "preact/hooks";
-import { call, useGet } from "./api";
+import { call, refresh, useGet } from "./api";
 import { Interval, Lines, niceMax, Scale } from "./chart";
 import { ago, amount, day, field, list, num, pct, plural } from "./format";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
@@ -21,7 +21,7 @@ export function Optimization({ id }: { id: string }) {
   return (
     <div>
       <p class="back"><a href="#/tests">Tests</a></p>
-      <Answer sub={<span><strong>{o.name}</strong><br />An optimization, {o.status}. {r && <span class="ink">{served(o, r.variants)}</span>} {verdict?.text}</span>} actions={<Actions of={o} path={path} visited={!!r?.variants.some((v: any) => v.exposures)} />}>{verdict?.answer ?? o.name}</Answer>
+      <Answer sub={<span><strong>{o.name}</strong><br />An optimization, {o.status}. {r && <span class="ink">{served(o, r)}</span>} {verdict?.text}</span>} actions={<Actions of={o} path={path} results={r} />}>{verdict?.answer ?? o.name}</Answer>
       {o.model_status === "failed" && model?.error && <p class="problem">Its last training failed: {model.error}</p>}
       <Panel title="Variants" note={o.summary && r && (!differ ? "no difference between them is shown" : best ? `${describe(best.variant)} is best` : context ? "none is surely best for all visitors" : "none is surely best")} of={results}>{(d) => <div>
         <Combinations of={o} variants={d.variants} numeric={numeric} best={best} />
@@ -37,7 +37,7 @@ export function Optimization({ id }: { id: string }) {
 
 const expected = (v: any) => ({ mean: v.expected_reward_mean, lower: v.expected_reward_lo, upper: v.expected_reward_hi });
 
-function Actions({ of: o, path, visited }: { of: any; path: string; visited: boolean }) {
+function Actions({ of: o, path, results }: { of: any; path: string; results?: any }) {
   const [asked, setAsked] = useState("");
   const close = () => setAsked(""), training = o.model_status === "training";
   return (
@@ -45,36 +45,62 @@ function Actions({ of: o, path, visited }: { of: any; path: string; visited: boo
       {o.status !== "archived" && o.model_status !== "archived" && <Act needs="editor" kind={o.summary ? "" : "main"} disabled={training} onClick={() => setAsked("train")}>{training ? "In training" : "Train"}</Act>}
       {o.status === "live" && <Act needs="editor" onClick={() => setAsked("end")}>End the test</Act>}
       {asked === "train" && <Dialog title={`Train ${o.name}?`} confirm="Train now" close={close} run={() => train(o.model_id)}><p>It learns from all visitors so far. That changes which variants visitors get.</p></Dialog>}
-      {asked === "end" && <End of={o} path={path} visited={visited} close={close} />}
+      {asked === "end" && <End of={o} path={path} results={results} close={close} />}
     </div>
   );
 }
 
 /** An ended optimization serves the winner of its last training, so that has to know all visitors. */
-function End({ of: o, path, visited, close }: { of: any; path: string; visited: boolean; close: () => void }) {
+function End({ of: o, path, results, close }: { of: any; path: string; results?: any; close: () => void }) {
   const [wanted, setWanted] = useState<boolean>();
+  const [unsure, setUnsure] = useState<any>(); // the results of the training here, if their winner is in doubt
+  const visited = !!results?.variants.some((v: any) => v.exposures);
   const serves = o.model_status !== "archived", trains = serves && (wanted ?? (visited || !!o.summary));
   const end = async () => {
-    if (trains) await train(o.model_id);
-    await call("PATCH", path, { status: "completed" });
+    if (trains && !unsure) {
+      await train(o.model_id);
+      const trained = await call("GET", path + "/results");
+      if (trained.winner?.warning) {
+        setUnsure(trained);
+        refresh();
+        return false;
+      }
+    }
+    return call("PATCH", path, { status: "completed" });
   };
+  if (unsure) {
+    return (
+      <Dialog title={`End ${o.name}?`} confirm="End it all the same" danger close={close} run={end}>
+        <p role="alert"><strong>{doubt(unsure)}</strong> It is trained now, and still runs. If you end it, it stops looking for a better variant.</p>
+      </Dialog>
+    );
+  }
   return (
     <Dialog title={`End ${o.name}?`} confirm={trains ? "Train and end the test" : "End the test"} close={close} run={end}>
       <p>{!serves ? "Its model is archived, so it serves nothing."
         : trains ? "It learns from all visitors so far. From then on every visitor gets the variant that leads for visitors like them, also if it leads by chance."
         : o.summary ? `Every visitor gets the winner of its last training, which knew ${plural(o.summary.exposures, "visit")}. Later visits may show another winner.`
         : "It is not trained, so it knows no winner. If it has had visitors, train it first. If not, everybody gets the baseline."}</p>
+      {serves && !trains && results?.winner?.warning && <p><strong>{doubt(results)}</strong></p>}
       {serves && <label class="inline"><input type="checkbox" checked={trains} onChange={(e) => setWanted(e.currentTarget.checked)} /> Train first</label>}
     </Dialog>
   );
 }
 
+/** What to say of a winner that has a warning. */
+function doubt({ winner, variants }: any): string {
+  const v = variants.find((x: any) => x.number === winner.variant_number);
+  if (!v) return `The winners are not shown to be best: a visitor gets the best variant with a chance of ${pct(winner.prob_best)}.`;
+  return `The winner, ${describe(v.variant)}, is not shown to be best: ${v.conversions ? `its chance is ${pct(winner.prob_best)}` : "it has brought nothing"}.`;
+}
+
 /** What an ended optimization serves, and on how many visits that rests. */
-function served(o: any, variants: any[]): string {
+function served(o: any, results: any): string {
+  const variants: any[] = results.variants;
   if (o.status !== "completed" || o.model_status === "archived") return "";
   const winners = variants.filter((v) => v.weight > 0), visits = variants.reduce((n, v) => n + v.exposures, 0);
   const what = winners.length === 1 ? `Visitors now get ${describe(winners[0].variant)}${winners[0].number === 1 ? ", the baseline" : ""}.` : "Each group of visitors now gets its own winner: see “Share now”.";
-  return what + (o.summary?.exposures < visits ? ` That is from a training on ${num(o.summary.exposures)} of ${plural(visits, "visit")}.` : "");
+  return what + (o.summary?.exposures < visits ? ` That is from a training on ${num(o.summary.exposures)} of ${plural(visits, "visit")}.` : "") + (results.winner?.warning ? ` ${doubt(results)}` : "");
 }
 
 /** A training without the bias of the last one would remove it. */

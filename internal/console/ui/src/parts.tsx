@@ -123,7 +123,7 @@ export const ActionsHead = ({ needs, children = "Actions" }: { needs: string; ch
 interface DialogProps {
   title: string; children?: ComponentChildren; confirm: string; danger?: boolean;
   type?: string; // what has to be typed before the button works
-  run: () => Promise<unknown>; close: () => void;
+  run: () => Promise<unknown>; close: () => void; // if run gives false, the dialog stays open
   leaves?: boolean; // the page that asked is left, so there is nothing to load again
 }
 
@@ -140,7 +140,7 @@ export function Dialog({ title, children, confirm, danger, type, run, close, lea
     setBusy(true);
     setError(undefined);
     try {
-      await run();
+      if ((await run()) === false) return setBusy(false);
       dialog.current?.close();
       if (document.activeElement === document.body || dialog.current?.contains(document.activeElement)) focusPage();
       if (!leaves) refresh();

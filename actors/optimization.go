@@ -45,6 +45,7 @@ type RecordEvents struct {
 	At       int64 // Unix milliseconds
 	Periods  attribution.Periods
 	Overlaps bool // the log has command.LevelOverlaps
+	Trims    bool // the log has command.LevelTrim
 	Events   []optimization.Event
 	Pending  *Pending
 }
@@ -238,6 +239,7 @@ func (a *optimizationActor) Receive(ctx actor.Context) {
 func (a *optimizationActor) record(msg *RecordEvents) {
 	a.learned.CountDays(msg.At)
 	a.learned.SetPeriods(msg.Periods, msg.Overlaps, msg.At)
+	a.learned.TrimVisitors(msg.Trims)
 	for i := range msg.Events {
 		e := &msg.Events[i]
 		became := a.learned.Record(e, msg.At)

@@ -21,6 +21,9 @@ const LevelEraseVisitor = 11
 // LevelWinner is the level from which the training of a mab stores its winner.
 const LevelWinner = 13
 
+// LevelTrim is the level from which a visitor's oldest events make room for its new ones.
+const LevelTrim = 13
+
 // ForgetVisitors frees what an optimization remembers of its visitors.
 type ForgetVisitors struct {
 	ID string `json:"id" since:"11"` // of the optimization

@@ -221,8 +221,12 @@ func applyRecordEvents(m *Machine, ctx *entryContext, h *command.Header, payload
 			give(rt, e)
 		}
 	}
+	level := m.Catalogue.Settings().Level
 	for _, rt := range touched {
-		rt.Actor.Send(&actors.RecordEvents{Index: ctx.index, At: int64(ctx.at), Periods: rt.Record().Periods, Overlaps: m.Catalogue.Settings().Level >= command.LevelOverlaps, Events: rt.batch, Pending: ctx.pending})
+		rt.Actor.Send(&actors.RecordEvents{
+			Index: ctx.index, At: int64(ctx.at), Periods: rt.Record().Periods, Events: rt.batch, Pending: ctx.pending,
+			Overlaps: level >= command.LevelOverlaps, Trims: level >= command.LevelTrim,
+		})
 		rt.batch = nil
 	}
 	if h.Tenant == "" {

@@ -25,5 +25,6 @@
 // half of the room that was left is used up, it forgets what no event can change any
 // more that is younger than the window; what is older is then refused. What finds no
 // room is counted as dropped and not learned from, and its visitor is not bound. The
-// counts by variant and context stay for ever.
+// counts by variant and context stay for ever, except that a visitor's events beyond
+// MaxEventsOfVisitor replace its oldest ones, which are then counted as dropped.
 package optimization

@@ -37,7 +37,8 @@ type Learned struct {
 	looked int64
 	// lookAt is how many events are to be remembered before it is looked again.
 	lookAt int
-	limit  int // MaxEvents, but in tests
+	limit  int  // MaxEvents, but in tests
+	trims  bool // see TrimVisitors
 
 	view *View // what was published last; nil: it is out of date
 }
@@ -86,7 +87,7 @@ func (l *Learned) Record(e *Event, now int64) Outcome {
 	l.view = nil
 	l.follow(now)
 	l.forget(now)
-	if l.tracker.Events() >= l.limit || l.tracker.EventsOf(e.Visitor) >= MaxEventsOfVisitor {
+	if l.tracker.Events() >= l.limit || !l.trims && l.tracker.EventsOf(e.Visitor) >= MaxEventsOfVisitor {
 		l.dropped++
 		return NoRoom
 	}
@@ -102,6 +103,7 @@ func (l *Learned) Record(e *Event, now int64) Outcome {
 	case attribution.TooLate:
 		return TooLate
 	}
+	l.dropped += uint64(l.tracker.Trim(e.Visitor, MaxEventsOfVisitor))
 	if !e.IsReward {
 		l.seen++
 		if e.Binds {
@@ -110,6 +112,10 @@ func (l *Learned) Record(e *Event, now int64) Outcome {
 	}
 	return Accepted
 }
+
+// TrimVisitors says whether the oldest events of a visitor with MaxEventsOfVisitor make room. Otherwise
+// its new events find none, as in builds below level 13. The setting itself is not stored.
+func (l *Learned) TrimVisitors(trims bool) { l.trims = trims }
 
 // CountDays has exposures counted by day from now on.
 func (l *Learned) CountDays(now int64) { l.tracker.CountDays(now) }

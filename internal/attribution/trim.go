@@ -1,0 +1,64 @@
+package attribution
+
+import "slices"
+
+// Trim takes back a visitor's oldest events until at most so many are left, and returns how many went.
+// The table is then as if they had never come. They must not stay in it as forgotten events do: those
+// have full weight, so one visitor could outweigh all others (visits.go).
+//
+// The first reward that was credited stays with its exposure, so a visitor who converted still has.
+// The latest exposure stays too, for the rewards that follow it. So most must be 3 or more.
+func (t *Tracker) Trim(visitor string, most int) (dropped int) {
+	for j := t.visitors[visitor]; j != nil && j.events() > most; dropped++ {
+		j.dropOldest(t.table)
+		t.events--
+	}
+	return dropped
+}
+
+func (j *Journey) dropOldest(t *Table) {
+	j.leave(t)
+	defer j.enter(t)
+	x, g := 0, 0 // the oldest exposure and reward that may go
+	if converted := slices.IndexFunc(j.touches, func(x touch) bool { return x.hits > 0 }); converted >= 0 {
+		if converted == 0 {
+			x++
+		}
+		if len(j.gains) > 0 && j.credited(&t.rules, j.gains[0].At) == converted {
+			g++
+		}
+	}
+	if x < len(j.touches)-1 && (g == len(j.gains) || j.touches[x].At <= j.gains[g].At) {
+		j.dropExposure(t, x)
+	} else {
+		j.dropReward(t, g)
+	}
+}
+
+// dropExposure undoes Expose: its rewards go to the exposures that are left.
+func (j *Journey) dropExposure(t *Table, i int) {
+	from, _ := slices.BinarySearchFunc(j.gains, i, func(r Reward, i int) int { return compareTime(r.At, j.touches[i].At) })
+	for from < len(j.gains) && j.gains[from].At-j.touches[i].At <= t.rules.Window && j.credited(&t.rules, j.gains[from].At) < i {
+		from++ // with first touch, an earlier exposure has it
+	}
+	to := from
+	for ; to < len(j.gains) && j.credited(&t.rules, j.gains[to].At) == i; to++ {
+		j.change(t, i, -1, &j.gains[to])
+	}
+	j.remove(t, &j.touches[i])
+	j.touches = slices.Delete(j.touches, i, i+1)
+	for g := from; g < to; g++ {
+		if heir := j.credited(&t.rules, j.gains[g].At); heir >= 0 {
+			j.change(t, heir, 1, &j.gains[g])
+		}
+	}
+}
+
+// dropReward undoes Reward.
+func (j *Journey) dropReward(t *Table, g int) {
+	r := j.gains[g]
+	j.gains = slices.Delete(j.gains, g, g+1)
+	if i := j.credited(&t.rules, r.At); i >= 0 {
+		j.change(t, i, -1, &r)
+	}
+}

@@ -8,8 +8,11 @@ import (
 	"github.com/praetor-engine/praetor/internal/wire"
 )
 
-// format is the version of the binary form.
-const format = 2
+// The versions of the binary form.
+const (
+	format        = 2
+	formatWinners = 3 // since level 13 of the log
+)
 
 // Append appends the binary form, which is canonical:
 //
@@ -19,9 +22,13 @@ const format = 2
 //	count of rows, each its share and its runs: variants' distances, lengths
 //	per variant: exposures, trials, rewards, mean, lower, upper
 //	expected mean, lower, upper; per design factor its importance
-//	per row its winner, if the training chose them      since level 13 of the log
+//	per row its winner                                  only in formatWinners
 func (t *Trained) Append(b []byte) []byte {
-	b = append(b, format, byte(t.model), byte(t.reward))
+	version := byte(format)
+	if t.chosen != nil {
+		version = formatWinners
+	}
+	b = append(b, version, byte(t.model), byte(t.reward))
 	b = wire.AppendUvarint(b, uint64(t.draws))
 	b = wire.AppendUvarint(b, uint64(len(t.bias)))
 	for _, x := range t.bias {
@@ -82,8 +89,9 @@ const maxDraws = 1 << 20
 // state.
 func Decode(s *factorial.Space, state string) (*Trained, error) {
 	r := wire.NewReader(state)
-	if v := r.Byte(); r.Err() == nil && v != format {
-		return nil, fmt.Errorf("posterior: format %d, want %d", v, format)
+	version := r.Byte()
+	if r.Err() == nil && version != format && version != formatWinners {
+		return nil, fmt.Errorf("posterior: format %d, want %d or %d", version, format, formatWinners)
 	}
 	t := &Trained{model: Model(r.Byte()), reward: Reward(r.Byte())}
 	if t.model != MAB && t.model != CMAB || t.reward != Bool && t.reward != Numeric {
@@ -108,7 +116,7 @@ func Decode(s *factorial.Space, state string) (*Trained, error) {
 	for f := range t.importance {
 		t.importance[f] = r.Float()
 	}
-	if r.Len() > 0 {
+	if version == formatWinners {
 		t.readWinners(&r, s)
 	}
 	if err := r.Close(); err != nil {

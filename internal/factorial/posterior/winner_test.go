@@ -45,8 +45,9 @@ func TestAWinnerOfAMabHasConverted(t *testing.T) {
 func TestAWinnerByChanceStays(t *testing.T) {
 	s, observed := space(t, []int{2}, nil), counted([2]int{27, 5893}, [2]int{0, 1})
 	old := train(t, s, MAB, Bool, observed, Options{Seed: 1, WinnerByChance: true}).Append(nil)
-	if now := train(t, s, MAB, Bool, observed, Options{Seed: 1}).Append(nil); !bytes.Equal(now, append(slices.Clone(old), 0)) {
-		t.Error("the forms differ by more than the winner")
+	now := train(t, s, MAB, Bool, observed, Options{Seed: 1}).Append(nil)
+	if old[0] != format || !bytes.Equal(now[1:len(now)-1], old[1:]) {
+		t.Error("the forms differ by more than the version and the winner")
 	}
 	trained, err := Decode(s, string(old))
 	if err != nil {
@@ -55,7 +56,7 @@ func TestAWinnerByChanceStays(t *testing.T) {
 	if v := trained.Verdict(); v.Variant != 1 || v.ProbBest < 0.98 || v.Shown {
 		t.Errorf("got %+v, want variant 1, which is not shown to be best", v)
 	}
-	if _, err := Decode(s, string(append(old, 2))); err == nil {
+	if _, err := Decode(s, string(append(now[:len(now)-1], 2))); err == nil {
 		t.Error("a variant that does not exist wins")
 	}
 }

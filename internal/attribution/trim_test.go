@@ -2,6 +2,7 @@ package attribution
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -55,11 +56,16 @@ func TestATrimmedVisitorKeepsItsRateAndWeight(t *testing.T) {
 		}
 		tracker.Trim("v", 1000)
 	}
-	table := tracker.Table(2 * aDay)
-	if o := table.Observed()[0]; o.Sum/o.Trials() < 0.098 || o.Sum/o.Trials() > 0.102 {
+	if o := tracker.Table(2 * aDay).Observed()[0]; o.Sum/o.Trials() < 0.098 || o.Sum/o.Trials() > 0.102 {
 		t.Errorf("got %v of %v, want a rate of 0.1", o.Sum, o.Trials())
 	}
-	if got := table.Weighted()[0].Trials(); got > maxWeight+0.001 {
-		t.Errorf("got a weight of %v, want at most %d", got, maxWeight)
+	for i := range 1000 {
+		tracker.Expose(strconv.Itoa(i), Exposure{}, 0)
+		if i%10 == 0 {
+			tracker.Reward(strconv.Itoa(i), Reward{}, 0)
+		}
+	}
+	if got := tracker.Table(2 * aDay).Weighted()[0].Trials(); got < 1000 || got > 1000+2*maxWeight {
+		t.Errorf("with 1000 other visitors: got %v trials, want about %d", got, 1000+maxWeight)
 	}
 }

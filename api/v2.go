@@ -139,9 +139,10 @@ type OptimizationResults struct {
 	Importance     map[string]float64 `json:"factor_importance"` // nil until trained
 	Lift           MeasuredLift       `json:"measured_lift"`
 	Immature       uint64             `json:"immature_exposures"`
-	Days           []OptimizationDay  `json:"days,omitempty"`         // newest first, where they are asked for
-	Late           *LateRewards       `json:"late_rewards,omitempty"` // nil: none
-	Winner         *Winner            `json:"winner,omitempty"`       // nil until trained
+	Days           []OptimizationDay  `json:"days,omitempty"`          // newest first, where they are asked for
+	Late           *LateRewards       `json:"late_rewards,omitempty"`  // nil: none
+	Early          *EarlyRewards      `json:"early_rewards,omitempty"` // nil: none
+	Winner         *Winner            `json:"winner,omitempty"`        // nil until trained
 }
 
 // LateRewards came after the conversion window of their visitors' last exposures, and count for nothing.
@@ -149,6 +150,12 @@ type LateRewards struct {
 	Treated uint64 `json:"treated"`
 	Holdout uint64 `json:"holdout"`
 	Warning bool   `json:"warning"` // they are many, and could change the results
+}
+
+// EarlyRewards have a time before their visitors' first exposures, and count for nothing.
+type EarlyRewards struct {
+	Count   uint64 `json:"count"`
+	Warning bool   `json:"warning"` // they are many, and a clock seems wrong
 }
 
 // OptimizationDay is what the exposures of a day brought, UTC.

@@ -5142,6 +5142,7 @@ components:
         measured_lift: {$ref: "#/components/schemas/V2MeasuredLift"}
         immature_exposures: {type: integer, format: int64, description: younger than the conversion window}
         late_rewards: {$ref: "#/components/schemas/V2LateRewards"}
+        early_rewards: {$ref: "#/components/schemas/V2EarlyRewards"}
         winner: {$ref: "#/components/schemas/V2Winner"}
         days:
           type: array
@@ -5156,6 +5157,13 @@ components:
         treated: {type: integer, format: int64}
         holdout: {type: integer, format: int64}
         warning: {type: boolean, description: "they are at least 20, and one for every five rewards in time: they could change the results"}
+    V2EarlyRewards:
+      type: object
+      description: "remembered rewards whose time is before their visitors' first exposures, and that count for nothing; absent: none, or the observations come from a warehouse"
+      required: [count, warning]
+      properties:
+        count: {type: integer, format: int64, description: "of boolean rewards one for a visitor, and none if its first exposure has another"}
+        warning: {type: boolean, description: "they are at least 20, and far more than visitors who convert at a steady rate explain: a clock or a time zone seems wrong"}
     V2Day:
       type: object
       description: what the exposures of a day brought, whenever it came

@@ -202,6 +202,9 @@ func (s *Server) optimizationResults(rq *request) error {
 	if l := r.Late; l.Treated+l.Holdout > 0 {
 		answer.Late = &api.LateRewards{Treated: l.Treated, Holdout: l.Holdout, Warning: l.Many()}
 	}
+	if r.Early.Count > 0 {
+		answer.Early = &api.EarlyRewards{Count: r.Early.Count, Warning: r.Early.Many}
+	}
 	if by != "" {
 		answer.Days = dayResults(&r, s.clusterTime())
 	}

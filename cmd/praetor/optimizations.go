@@ -271,6 +271,12 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 			fmt.Fprintln(w, "             they COULD CHANGE the results: make an optimization with a longer window")
 		}
 	}
+	if e := r.Early; e != nil {
+		fmt.Fprintf(w, "early        %d rewards have a time before their visitors' first exposures, and do not count\n", e.Count)
+		if e.Warning {
+			fmt.Fprintln(w, "             A CLOCK SEEMS WRONG: check the timestamps of rewards and exposures, or send none")
+		}
+	}
 	if r.Immature > 0 {
 		fmt.Fprintf(w, "immature     %d exposures: younger than the conversion window; rates allow for the rewards that are still to come\n", r.Immature)
 	}

@@ -68,6 +68,7 @@ type Table struct {
 	visits visits
 	waits  waits
 	late   Late
+	leads  leads
 	closed int64        // rewards before it may be forgotten
 	recent recentDelays // with first touch
 	// uncompared has the remembered exposures of periods without a holdout.
@@ -145,6 +146,7 @@ func (t *Table) survey(j *Journey) {
 	}
 	t.visits.next()
 	t.late.add(&t.rules, j)
+	t.leads.add(&t.rules, j)
 	t.strata.add(&t.rules, j.touches)
 	if t.rules.First {
 		t.recent.add(&t.rules, j, t.closed)

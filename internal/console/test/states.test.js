@@ -69,6 +69,7 @@ state("an optimization is untrained, trained, decided and ended", async ({ api, 
   await says(path, /Share now/);
   await click("End the test");
   await click("Train and end the test");
+  await click("End it all the same"); // two variants are equally good
   await says("", /Ended: better than/, /now get/, /Share now/);
 });
 
@@ -97,6 +98,22 @@ state("ending trains first, or says that the winner is an old one", async ({ pag
   await click("Train and end the test");
   await says("", /now get headline b/);
   assert.equal((await api("POST", `${path}/serve`, { anonymous_id: "new" })).variant_number, 2);
+});
+
+state("ending asks again if the winner is not shown to be best", async ({ page, api, says, click }) => {
+  const o = await api("POST", "v2/optimizations", { name: "Page", model_type: "mab", holdout_percentage: 0, training_data_config: {
+    design_factors: [{ name: "headline", dtype: "str", levels: ["a", "b", "c"] }], reward: { name: "order", type: "bool" }, attribution: { type: "last_touch", conversion_window_hours: 24 },
+  } });
+  await api("POST", "v2/ingest/exposures", { events: await times(200, (i) => ({ anonymous_id: `v${i}`, optimization_id: o.id, variant: { headline: "ab"[i % 2] } })) });
+  await api("POST", "v2/ingest/rewards", { events: [{ anonymous_id: "v1", name: "order" }] });
+  await says(`tests/${o.id}`, /Not trained yet/);
+  await click("End the test");
+  await click("Train and end the test");
+  await says("", /The winner, headline b, is not shown to be best/, /still runs/);
+  assert.deepEqual(await page.violations(), []);
+  assert.equal((await api("GET", `v2/optimizations/${o.id}`)).status, "live");
+  await click("End it all the same");
+  await says("", /now get headline b/, /not shown to be best/);
 });
 
 state("equal variants have no best one and no important factor", async ({ api, says }) => {
@@ -142,6 +159,9 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
   json.late_rewards = { treated: 5, holdout: 90, warning: true };
   await page.reload();
   await says("", /but late rewards could change that/, /90 of the held out came after the conversion window/);
+  json.early_rewards = { count: 40, warning: true };
+  await page.reload();
+  await says("", /many rewards seem to have a wrong time/, /40 rewards came before/, /A clock seems wrong/);
   Object.assign(json.measured_lift, { lift_percent: null, se: null, p_value: null, reason: "holdout_not_positive" });
   await page.reload();
   await says("", /held out brought nothing/);

@@ -63,6 +63,7 @@ type Results struct {
 	Counts   []VariantCount // by variant
 	Immature uint64         // exposures to which further rewards may be credited
 	Late     attribution.Late
+	Early    attribution.Early
 	Lift     factorial.Lift
 	NoLift   string // why there is none
 	// Days are what the exposures of each day brought, ascending; nil where the observations
@@ -109,7 +110,7 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 			r.Counts[o.Variant].Rewards += o.Sum
 		}
 		r.Lift, r.Immature, r.Days = seen.Table.Lift(d.HoldoutPercentage), seen.Table.Immature(), seen.Table.Days()
-		r.NoLift, r.Late = r.Lift.Reason(seen.Table.Visitors(true)), seen.Table.Late()
+		r.NoLift, r.Late, r.Early = r.Lift.Reason(seen.Table.Visitors(true)), seen.Table.Late(), seen.Table.Early()
 	}
 	return r, nil
 }

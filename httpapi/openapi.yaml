@@ -6225,8 +6225,7 @@ components:
           type: array
           description: |
             with explain=true: what tells this offer from the others, the greatest first. Each part of the score's log-odds (of a scorecard: points) as its distance to
-            the average of the offers in this ranking; what speaks for all of them equally is left out. What `adaptive` does to the score is a part of `offer.id`,
-            except with `blend` on a scorecard
+            the average of the offers in this ranking; what speaks for all of them equally is left out. What `adaptive` does to the score is a part of `offer.id`
           items: {$ref: "#/components/schemas/OfferReason"}
     Ranking:
       type: object

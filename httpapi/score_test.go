@@ -181,6 +181,33 @@ func TestAnAnswerNamesUnknownValues(t *testing.T) {
 	}
 }
 
+// The reasons of a scorecard are points, and so is the correction of blend among them.
+func TestReasonsOfAScorecardHaveTheCorrection(t *testing.T) {
+	a := startAPI(t)
+	points := map[string]func(float64) float64{
+		"linear":  func(p float64) float64 { return 100 * p },
+		"sigmoid": func(p float64) float64 { return 100 * math.Log(p/(1-p)) / 6 },
+	}
+	for kind := range points {
+		a.create(`{"key":"` + kind + `","name":"` + kind + `","modelType":"scorecard","learningConfig":{"adaptive":"blend"},
+			"config":{"baseScore":30,"normalization":"` + kind + `","rules":[{"field":"fee","operator":"lt","value":50,"points":20}]}}`)
+	}
+	pair := `{"customerId":"c","offerId":"dear","outcome":"accept","offerAttributes":{"fee":100}},{"customerId":"c","offerId":"cheap","outcome":"dismiss","offerAttributes":{"fee":20}},`
+	a.must(200, post, "/api/v1/respond/bulk", a.editor, `{"outcomes":[`+strings.Repeat(pair, 60)+`{"customerId":"c","offerId":"dear","outcome":"dismiss"}]}`)
+	for kind, of := range points {
+		var r rankingWithReasons
+		a.must(200, post, "/api/v1/algorithm-models/"+kind+"/score-offer-set?explain=true", a.viewer,
+			`{"offers":[{"id":"cheap","attributes":{"fee":20}},{"id":"dear","attributes":{"fee":100}}]}`).into(t, &r)
+		first, sum := r.Scores[0], 0.0
+		for _, reason := range first.Reasons {
+			sum += reason.Contribution
+		}
+		if want := (of(first.Score) - of(r.Scores[1].Score)) / 2; first.OfferID != "dear" || math.Abs(sum-want) > 1e-6 {
+			t.Errorf("%s: first is %+v, want dear with reasons that add up to %v", kind, first, want)
+		}
+	}
+}
+
 // Outcomes can turn the model's order round. The reasons are those of the order that is answered.
 func TestReasonsAreOfTheAdaptedScores(t *testing.T) {
 	a := startAPI(t)

@@ -56,6 +56,12 @@ type ArmLister interface {
 	Arms() []string
 }
 
+// PointsView is a view that explains in points, not in log-odds.
+type PointsView interface {
+	// Points returns the sum of points that would give a score, were there no bounds. It is finite.
+	Points(score float64) float64
+}
+
 // InputView is a view that names its inputs.
 type InputView interface {
 	// AppendInputs appends the names of the fields that the view scores by, each once.

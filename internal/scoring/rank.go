@@ -227,13 +227,14 @@ func (a *Answer) distinguish() {
 // partsOf returns what the score that ranks an offer is made of. The explanations are of the
 // model's own score: blend moves its baseline, and the ladder uses none of it.
 func (m *Model) partsOf(o *OfferScore) (baseline float64, parts []learn.Explanation) {
+	card, inPoints := m.View.(learn.PointsView)
 	switch {
 	case o.Source == "":
 		return o.Baseline, o.Explanations
 	case o.Source != string(evidence.SourceBlend):
 		return logOdds(o.Score), nil
-	case m.ModelType == decision.Scorecard: // log-odds cannot be added to points
-		return o.Baseline, o.Explanations
+	case inPoints:
+		return o.Baseline + card.Points(o.Score) - card.Points(o.Own), o.Explanations
 	}
 	return o.Baseline + logOdds(o.Score) - logOdds(o.Own), o.Explanations
 }

@@ -14,6 +14,7 @@ package scorecard
 import (
 	"context"
 	"encoding/json"
+	"math"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -152,6 +153,17 @@ func (s *Scorecard) normalise(raw float64) float64 {
 		return (raw - s.low) / span
 	}
 	return learn.Sigmoid(SigmoidSteepness * (raw - (s.low+s.high)/2) / span)
+}
+
+// Points is the inverse of normalise.
+func (s *Scorecard) Points(score float64) float64 {
+	span := s.high - s.low
+	if s.linear {
+		return s.low + score*span
+	}
+	const least = 0x1p-24
+	p := min(max(score, least), 1-least)
+	return (s.low+s.high)/2 + math.Log(p/(1-p))*span/SigmoidSteepness
 }
 
 // Train evaluates the card: with learn.MinHoldoutRows labelled rows or more on the

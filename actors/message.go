@@ -23,6 +23,7 @@ type Observe struct {
 	ByOffer   bool  // the log has pending.LevelShown
 	Bounded   bool  // the log has command.LevelBounded
 	NewOffers bool  // the log has command.LevelNewOffers
+	At        int64 // of the entry, Unix milliseconds; 0 below command.LevelEvidence
 	Pending   *Pending
 }
 
@@ -44,7 +45,8 @@ type Install struct {
 	Pending *Pending
 	// TrainedAt is when a training gave the state, Unix milliseconds; 0: none did.
 	TrainedAt int64
-	Bounded   bool // as in Observe, for Since
+	Bounded   bool  // as in Observe, for Since
+	At        int64 // as in Observe
 }
 
 // Configure changes the configuration, and the state too when JSON is not nil;
@@ -57,13 +59,22 @@ type Configure struct {
 	// Learner is the model's, loaded under Spec as it was after the entry before; nil: the actor
 	// loads it where it must.
 	Learner learn.Learner
+	At      int64 // as in Observe
 	Pending *Pending
 }
 
 // Reset forgets everything learned, the evidence too. It lifts a fault.
 type Reset struct {
 	Index   uint64
+	At      int64 // as in Observe
 	Pending *Pending
+}
+
+// UndoImport takes an import out of the evidence. What the learner learned from it stays.
+type UndoImport struct {
+	Index    uint64
+	ImportID string
+	Pending  *Pending
 }
 
 // Adapt resets, pauses or resumes what a model learned of an offer, a category, a

@@ -66,24 +66,21 @@ func (a *modelActor) learn(b Initial) {
 			}
 			a.evidence = counted
 		}
+		a.beginEvidence(b.At)
 		if b.State != nil {
 			return a.load(b.State)
 		}
 		if err := a.make(b.JSON); err != nil || b.Since == nil {
 			return err
 		}
-		return b.Since.Each(a.count)
+		return b.Since.Each(func(o *decision.Outcome) { // evidence alone: they came before the model
+			if seen, ok := a.evidenceOf(o, b.At); ok {
+				a.evidence.Observe(&seen)
+			}
+		})
 	})
 	if b.Since != nil {
 		b.Since.Close()
-	}
-}
-
-// count counts an outcome as evidence alone: it came before the model.
-func (a *modelActor) count(o *decision.Outcome) {
-	if a.spec.Example(a.model.id, o, &a.example, &a.scratch) {
-		seen := evidence.OutcomeOf(&a.example)
-		a.evidence.Observe(&seen)
 	}
 }
 
@@ -95,21 +92,31 @@ func (a *modelActor) Receive(ctx actor.Context) {
 		a.bound(msg.Bounded)
 		a.write(msg.Index, msg.Pending, func() error { a.observe(msg); return nil })
 	case *Install:
-		a.lift()
+		a.lift(msg.At)
 		a.write(msg.Index, msg.Pending, func() error { return a.install(msg) })
 	case *Configure:
-		before := a.spec
+		before, counted := a.spec, a.evidence.Config().Counts()
 		a.spec = msg.Spec // also while faulted: a reset then starts from it
 		a.evidence.Configure(msg.Evidence)
 		if msg.JSON != nil {
-			a.lift()
+			a.lift(msg.At)
 		}
-		a.write(msg.Index, msg.Pending, func() error { return a.configure(msg, before) })
+		a.write(msg.Index, msg.Pending, func() error {
+			if !counted {
+				a.beginEvidence(msg.At)
+			} else if !before.Reward.Silence && a.countsSilence(msg.At) {
+				a.evidence.CountEarly(msg.At)
+			}
+			return a.configure(msg, before)
+		})
 	case *Reset:
-		a.lift()
+		a.lift(msg.At)
 		a.outdated = false
 		a.evidence = evidence.New(a.evidence.Config())
+		a.beginEvidence(msg.At)
 		a.write(msg.Index, msg.Pending, func() error { return a.make(nil) })
+	case *UndoImport:
+		a.write(msg.Index, msg.Pending, func() error { a.evidence.UndoImport(msg.ImportID); return nil })
 	case *Adapt:
 		a.write(msg.Index, msg.Pending, func() error { return a.adapt(msg) })
 		if a.fault != nil {
@@ -141,7 +148,10 @@ func (a *modelActor) write(index uint64, p *Pending, change func() error) {
 }
 
 // lift ends a fault: another state takes the place of the one that failed.
-func (a *modelActor) lift() {
+func (a *modelActor) lift(at int64) {
+	if a.fault != nil {
+		a.beginEvidence(at)
+	}
 	a.outdated = a.outdated || a.unloaded != nil // its evidence is gone
 	a.fault, a.unloaded = nil, nil
 }
@@ -226,38 +236,6 @@ func (a *modelActor) load(state []byte) error {
 	return nil
 }
 
-// observe counts the outcomes as evidence, and a learner that learns from
-// outcomes learns. What a paused scope brings does neither.
-func (a *modelActor) observe(msg *Observe) {
-	outcomes, since := msg.Outcomes, msg.Since
-	learns, mode := a.typ.Learns(a.spec), a.evidence.Config().Mode
-	if !learns && mode == evidence.Off {
-		return
-	}
-	provisional := types.CountsProvisionally(a.spec)
-	for i := range outcomes {
-		if in := &outcomes[i]; in.Provisional && !(provisional && in.At >= since) {
-			continue
-		} else if provisional && in.Counted != nil && in.Counted.At >= since {
-			if in.CountedAlready(msg.ByOffer) {
-				continue
-			}
-			a.uncount(in)
-		}
-		if !a.spec.Example(a.model.id, &outcomes[i], &a.example, &a.scratch) {
-			continue
-		}
-		ex := &a.example
-		o := evidence.OutcomeOf(ex)
-		if mode == evidence.Blend && !learns {
-			o.Score, o.Scored = a.predict(ex, !msg.NewOffers)
-		}
-		if a.evidence.Observe(&o) && learns && !(msg.Trained && a.wasOpen(&outcomes[i], since, msg.AnyWindow)) {
-			a.learner.Observe(ex)
-		}
-	}
-}
-
 // bound sets whether the learner applies the bounds that older builds do not have.
 func (a *modelActor) bound(bounded bool) {
 	if l, ok := a.learner.(interface{ SetBounded(bool) }); ok {
@@ -276,23 +254,6 @@ func (a *modelActor) wasOpen(o *decision.Outcome, trainedAt int64, anyWindow boo
 	}
 	at, ok := o.DecidedAt()
 	return ok && int64(at) <= trainedAt && (int64(at) > trainedAt-window || anyWindow && o.At > trainedAt)
-}
-
-// uncount takes back that the silence of an outcome's decision counted, where the outcome
-// labels the decision.
-func (a *modelActor) uncount(o *decision.Outcome) {
-	if _, _, labels := a.spec.Label(o); !labels {
-		return
-	}
-	silence := o.Silence()
-	if !a.spec.Example(a.model.id, &silence, &a.example, &a.scratch) {
-		return
-	}
-	seen := evidence.OutcomeOf(&a.example)
-	seen.Weight = -seen.Weight
-	if a.evidence.Observe(&seen) {
-		a.learner.(learn.Unlearner).Unlearn(&a.example)
-	}
 }
 
 // predict is what the model, as it is, says of an example. A bandit draws its
@@ -326,7 +287,7 @@ func (a *modelActor) install(msg *Install) error {
 	if s, ok := a.learner.(learn.Successor); ok && msg.Since != nil {
 		s.Succeed(old)
 	}
-	a.evidence.ForgetScores() // they were another state's
+	a.evidence.ForgetScores(msg.At) // they were another state's
 	if msg.Since == nil || !a.typ.Learns(a.spec) {
 		return nil
 	}
@@ -342,7 +303,7 @@ func (a *modelActor) install(msg *Install) error {
 // API's shape replaces it.
 func (a *modelActor) configure(msg *Configure, before *learn.Spec) error {
 	if msg.JSON != nil {
-		a.evidence.ForgetScores()
+		a.evidence.ForgetScores(msg.At)
 		return a.make(msg.JSON)
 	}
 	if msg.Learner != nil {

@@ -97,6 +97,7 @@ type Initial struct {
 	State []byte
 	Fault *Fault
 	Index uint64 // log index of the entry that makes the model
+	At    int64  // of that entry, as in Observe; 0 for a model that existed before
 	// Account is charged for the state before the write that changes it has passed; nil: none is.
 	Account Account
 
@@ -131,7 +132,7 @@ func (m *Model) Crosses() (traits, columns, pairs int) {
 	return 0, 0, 0
 }
 
-// Send sends a write: an Observe, Install, Configure, Reset or Adapt.
+// Send sends a write: an Observe, Install, Configure, Reset, UndoImport or Adapt.
 // It counts the mailbox in the message's Pending.
 func (m *Model) Send(message any) {
 	switch msg := message.(type) {
@@ -142,6 +143,8 @@ func (m *Model) Send(message any) {
 	case *Configure:
 		msg.Pending.add()
 	case *Reset:
+		msg.Pending.add()
+	case *UndoImport:
 		msg.Pending.add()
 	case *Adapt:
 		msg.Pending.add()

@@ -2040,7 +2040,8 @@ paths:
         Takes the outcomes with this `importId` back: out of the history, the summaries of their customers, the decision log and every later export and training,
         on every node. They can then be sent again, with the same idempotency keys. One request takes back about 50 000 outcomes, the oldest first; with
         `complete: false` there are more, and the same request goes on. So does one that follows a failure; no outcome is taken back twice. 404 says that none is left.
-        What models learned stays until they are trained again or reset: `modelsToTrain` names them. The results of experiments and the monitoring stay as they are.
+        What models learned stays until they are trained again or reset: `modelsToTrain` names them. The evidence of `ladder` and `blend` loses the import at once,
+        if it is one of the model's last 32. The results of experiments and the monitoring stay as they are.
         The audit log has the request.
       parameters:
         - {name: id, in: path, required: true, description: the `importId` that the outcomes were sent with, schema: {type: string, minLength: 1, maxLength: 255}}

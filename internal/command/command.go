@@ -113,6 +113,9 @@ const LevelNewOffers = 11
 // LevelRareValues is the level of the config keys smoothing and biasLearningRate.
 const LevelRareValues = 12
 
+// LevelEvidence is the level from which evidence counts silence provisionally, and an undo takes an import out of it.
+const LevelEvidence = 13
+
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
 const LevelMoves = 13

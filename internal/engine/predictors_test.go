@@ -127,6 +127,8 @@ func TestATrainingWarnsOfBlendWithSilence(t *testing.T) {
 			t.Errorf("%s, %s, silence %s: metrics %s, want a warning: %v", kind, adaptive, silence, metrics, want)
 		}
 	}
+	f("new", decision.LogisticRegression, "blend", "negative", false)
+	n.applyAtLevel(12)
 	f("a", decision.LogisticRegression, "blend", "negative", true)
 	f("b", decision.LogisticRegression, "blend", "ignore", false)
 	f("c", decision.LogisticRegression, "off", "negative", false)

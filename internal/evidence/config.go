@@ -38,6 +38,9 @@ type Config struct {
 	Learns bool
 }
 
+// Counts reports whether the model counts evidence at all.
+func (c Config) Counts() bool { return c.Learns || c.Mode != Off }
+
 // DefaultConfig counts and leaves scores alone.
 func DefaultConfig() Config {
 	return Config{Mode: Off, Smoothing: DefaultSmoothing, MaxRows: arms.DefaultMax}

@@ -14,6 +14,9 @@
 // model is known, and the sum of these scores: what the model predicted of the
 // outcomes that came.
 //
+// A row leaves out the decisions that were made before it started (silence.go), and
+// the set knows what the newest imports have in each row (imports.go).
+//
 // # Ladder
 //
 // The estimate of an offer is the first of
@@ -53,7 +56,7 @@
 // # Determinism
 //
 // The state is a function of the calls in their order: sums, products that are
-// not fused, math.Exp2, no clock, no map. Scores are rounded to multiples of
+// not fused, math.Exp2, no clock, no order of a map. Scores are rounded to multiples of
 // 2^−24 as they come in, so that a last bit in which two machines differ is
 // almost never passed on.
 package evidence

@@ -477,7 +477,7 @@ func TestReadConfig(t *testing.T) {
 func TestForgetScores(t *testing.T) {
 	s := market(8)
 	s.Configure(config(func(c *Config) { c.Mode = Blend }))
-	s.ForgetScores()
+	s.ForgetScores(0)
 	q := Query{OfferID: "a", Score: 0.25, Scored: true}
 	if got := s.Publish().Score(&q); got.Source != SourceModel || got.Score != 0.25 {
 		t.Errorf("Score() = %+v, want the model's own", got)
@@ -614,6 +614,10 @@ func withoutMeans(rows []Row) []Row {
 func FuzzLoad(f *testing.F) {
 	f.Add(string(New(DefaultConfig()).AppendState(nil)))
 	f.Add(string(market(8).AppendState(nil)))
+	imported := market(8)
+	imported.Begin(day)
+	imported.Observe(&Outcome{OfferID: "a", At: day, Weight: 1, ImportID: "july"})
+	f.Add(string(imported.AppendState(nil)))
 	f.Fuzz(func(t *testing.T, state string) {
 		s, err := Load(DefaultConfig(), state)
 		if err != nil {

@@ -45,6 +45,9 @@ func (s *Set) Apply(r Request, at int64, known bool) (Result, error) {
 	case ActionReset:
 		s.reset(r, c, members, at, &result)
 	default:
+		if c.paused && r.Action != ActionPause {
+			c.resumed = s.startAt(at)
+		}
 		c.paused = r.Action == ActionPause
 		result.NewPrior = c.rate()
 		s.touch(r)
@@ -126,20 +129,31 @@ func (s *Set) reset(r Request, c *cell, members []*arms.Cell[cell, cell], at int
 		result.NewPrior, result.Mass = unknownRate, 0
 	}
 	fresh := pseudo(result.NewPrior, result.Mass, at)
+	restart := func(c *cell, p place) {
+		c.row, c.reset = fresh, s.startAt(at)
+		for _, t := range s.imports {
+			delete(t.shares, p)
+		}
+	}
 	for _, m := range members {
-		m.State.row = fresh
+		restart(&m.State, place{inOffers, m.ID})
 		s.offers.Touch(m)
 		result.Offers = append(result.Offers, m.ID)
 	}
-	c.row = fresh
 	s.touch(r)
-	if r.Scope != ScopeGlobal {
-		return
-	}
-	for _, t := range [...]*table{&s.categories, &s.channels} {
-		for _, other := range t.Owned() {
-			other.State.row = fresh
-			t.Touch(other)
+	switch r.Scope {
+	case ScopeCategory:
+		restart(c, place{inCategories, r.ScopeID})
+	case ScopeChannel:
+		restart(c, place{inChannels, r.ScopeID})
+	case ScopeGlobal:
+		restart(c, place{scope: inGlobal})
+		for _, scope := range [...]byte{inCategories, inChannels} {
+			t := s.tables()[scope]
+			for _, other := range t.Owned() {
+				restart(&other.State, place{scope, other.ID})
+				t.Touch(other)
+			}
 		}
 	}
 }

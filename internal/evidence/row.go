@@ -88,14 +88,18 @@ func (r *row) add(o *Outcome, h halfLife) {
 		weight = float64(weight * h.factor(o.At, r.at))
 	}
 	weight = min(weight, arms.MaxMass-r.evidence())
+	score, scored := o.score()
 	if weight < 0 {
 		r.negatives = max(r.negatives+weight, 0)
+		if scored {
+			r.scored = max(r.scored+weight, r.scoredPositives)
+			r.scoreSum = min(max(r.scoreSum+float64(weight*score), 0), r.scored)
+		}
 		return
 	}
 	if !(weight > 0) {
 		return
 	}
-	score, scored := o.score()
 	if scored {
 		r.scored = min(r.scored+weight, arms.MaxMass)
 		r.scoreSum = min(r.scoreSum+float64(weight*score), r.scored)

@@ -16,14 +16,18 @@ type Outcome struct {
 	ChannelID  string
 	At         int64 // Unix milliseconds
 	Positive   bool
-	Weight     float64 // > 0
+	Weight     float64 // below 0 it takes a negative back
 	// Score is the model's own score of what was offered, before any correction,
 	// when Scored.
 	Score  float64
 	Scored bool
+	// Decided is when the decision was made, where its silence is a negative; else 0. Now is the
+	// time of the log then.
+	Decided, Now int64
+	ImportID     string // by which UndoImport takes it back; may be empty
 }
 
-// OutcomeOf is what evidence needs of an example, without a score.
+// OutcomeOf is what evidence needs of an example, without a score, a decision and an import.
 func OutcomeOf(ex *learn.Example) Outcome {
 	return Outcome{
 		OfferID: ex.OfferID, CategoryID: ex.CategoryID, ChannelID: ex.ChannelID,
@@ -45,14 +49,18 @@ type cell struct {
 	row
 	category string // of an offer: the last one seen
 	paused   bool
+	// The last reset and the end of the last pause, see starts. Earlier decisions count in other
+	// rows after a reset, and in none after a pause.
+	reset, resumed int64
 }
 
 type table = arms.Table[cell, cell]
 
 // Set is the evidence of one model. One goroutine owns it.
 type Set struct {
-	*rows // nil before there is anything to count: many models are idle
-	view  *View
+	*rows  // nil before there is anything to count: many models are idle
+	view   *View
+	starts starts
 }
 
 // rows are what a set has counted.
@@ -62,8 +70,9 @@ type rows struct {
 	offers     table
 	categories table
 	channels   table
-	ignored    uint64 // rows that were not made because there are MaxRows
-	changed    bool   // of global, since the last Publish
+	ignored    uint64   // rows that were not made because there are MaxRows
+	changed    bool     // of global, since the last Publish
+	imports    []*tally // the newest last
 }
 
 func (r *rows) tables() [3]*table { return [...]*table{&r.offers, &r.categories, &r.channels} }
@@ -77,7 +86,13 @@ func New(c Config) *Set {
 
 // Configure sets another configuration; what was counted stays, and fades by the
 // new half-life from its last outcome on.
-func (s *Set) Configure(c Config) { s.view = &View{config: c, half: halfLifeOf(&c), rows: s.rows} }
+func (s *Set) Configure(c Config) {
+	half := halfLifeOf(&c)
+	if s.rows != nil && half != s.view.half { // a share must fade as its row did
+		s.eachShare(func(p place, sh *share) { *sh = sh.fadedTo(s.cellAt(p).at, s.view.half) })
+	}
+	s.view = &View{config: c, half: half, rows: s.rows}
+}
 
 // begin makes the rows where there are none. Whatever counts calls it first.
 func (s *Set) begin() {
@@ -93,9 +108,9 @@ func (s *Set) Bytes() (n int) {
 		return 0
 	}
 	for _, t := range s.tables() {
-		n += 128 + t.Bytes(160)
+		n += 128 + t.Bytes(192)
 	}
-	return n
+	return n + 200*s.importRows()
 }
 
 // Config returns the configuration.
@@ -152,40 +167,64 @@ func (s *Set) Observe(o *Outcome) bool {
 	if !s.Admits(o.OfferID, o.CategoryID, o.ChannelID) {
 		return false
 	}
+	if s.missed(o) {
+		return true
+	}
+	if o.before(s.starts.scores) {
+		unscored := *o
+		unscored.Scored = false
+		o = &unscored
+	}
 	s.begin()
-	category := o.CategoryID
+	category, tally := o.CategoryID, s.tallyOf(o.ImportID)
 	if c := s.find(&s.offers, o.OfferID); c != nil {
 		if category == "" {
 			category = c.State.category
 		} else if category != c.State.category {
 			c.State.category = strings.Clone(category)
 		}
-		s.count(&s.offers, c, o)
+		s.count(&c.State, place{inOffers, c.ID}, o, tally)
+		s.offers.Touch(c)
 	}
 	if c := s.find(&s.categories, category); c != nil {
-		s.count(&s.categories, c, o)
+		s.count(&c.State, place{inCategories, c.ID}, o, tally)
+		s.categories.Touch(c)
 	}
 	if c := s.find(&s.channels, o.ChannelID); c != nil {
-		s.count(&s.channels, c, o)
+		s.count(&c.State, place{inChannels, c.ID}, o, tally)
+		s.channels.Touch(c)
 	}
-	s.global.add(o, s.view.half)
+	s.count(&s.global, place{scope: inGlobal}, o, tally)
 	s.changed = true
+	if tally != nil {
+		s.boundImports()
+	}
 	return true
 }
 
-func (s *Set) count(t *table, c *arms.Cell[cell, cell], o *Outcome) {
-	c.State.add(o, s.view.half)
-	t.Touch(c)
+func (s *Set) count(c *cell, p place, o *Outcome, t *tally) {
+	if o.before(c.reset) {
+		return
+	}
+	c.add(o, s.view.half)
+	if t != nil {
+		t.add(p, o, s.view.half)
+	}
 }
 
 // ForgetScores forgets what the model predicted, for when its scores come from
 // another state: a training's, a restored version's. Blend then corrects nothing
 // until outcomes come with scores of the new state, whose errors are others. The
 // evidence stays. Cost: O(rows).
-func (s *Set) ForgetScores() {
+func (s *Set) ForgetScores(at int64) {
+	s.starts.scores = s.startAt(at)
 	if s.rows == nil {
 		return
 	}
+	s.eachShare(func(_ place, sh *share) {
+		sh.added.forgetScores()
+		sh.taken.forgetScores()
+	})
 	for _, t := range s.tables() {
 		for _, c := range t.Owned() {
 			c.State.forgetScores()

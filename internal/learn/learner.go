@@ -248,6 +248,7 @@ type Example struct {
 	OfferID    string
 	CategoryID string
 	ChannelID  string
+	ImportID   string
 	At         int64 // Unix milliseconds
 	Positive   bool
 	Weight     float64 // > 0

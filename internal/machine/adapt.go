@@ -46,3 +46,11 @@ func applyAdapt(m *Machine, ctx *entryContext, tenant string, c command.Adapt) (
 
 // adaptationDetails is the answer to the request; the reason is in it.
 func adaptationDetails(_, result any) any { return result.(Adaptation) }
+
+// evidenceTime is the time of the entry, and 0 while evidence must count as in older builds.
+func (m *Machine) evidenceTime(ctx *entryContext) int64 {
+	if m.Catalogue.Settings().Level < command.LevelEvidence {
+		return 0
+	}
+	return int64(ctx.at)
+}

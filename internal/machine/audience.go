@@ -28,7 +28,7 @@ func (m *Machine) flush(ctx *entryContext) {
 		for _, mr := range m.audience(t, slices.Compact(families)...) {
 			if mr.learns {
 				since, trained := mr.Record().StateSince()
-				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Bounded: m.bounded(), AnyWindow: m.Catalogue.Settings().Level >= catalogue.LevelOneWindow, ByOffer: m.followsImpressions(), NewOffers: m.Catalogue.Settings().Level >= command.LevelNewOffers, Pending: ctx.pending})
+				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Bounded: m.bounded(), AnyWindow: m.Catalogue.Settings().Level >= catalogue.LevelOneWindow, ByOffer: m.followsImpressions(), NewOffers: m.Catalogue.Settings().Level >= command.LevelNewOffers, At: m.evidenceTime(ctx), Pending: ctx.pending})
 			}
 		}
 	}
@@ -62,14 +62,14 @@ func (m *Machine) survey(t *tenantRuntime) {
 	if t.surveyed == m.Directory.ModelChanges() {
 		return
 	}
-	t.surveyed, t.guests, t.audience = m.Directory.ModelChanges(), nil, nil
+	t.surveyed, t.guests, t.audience, t.readsBefore = m.Directory.ModelChanges(), nil, nil, false
 	learners, largest := 0, 0
 	for _, mr := range t.models {
 		if mr.guest() {
 			t.guests = append(t.guests, mr)
 		}
 		if mr.learns {
-			learners++
+			learners, t.readsBefore = learners+1, t.readsBefore || len(mr.spec.InteractionInputs) > 0
 			members, _ := m.Catalogue.Members(t.ID, mr.spec.Family)
 			largest = max(largest, len(members))
 		}

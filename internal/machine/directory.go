@@ -78,7 +78,7 @@ func (mr *Model) set(rec *catalogue.ModelRecord, spec *learn.Spec, counts *evide
 	mr.directory.Readers.Count(mr.TenantID, mr.ID, spec, 1)
 	mr.spec = spec
 	_, known := types.Of(spec.Type)
-	mr.learns = known && (counts.Learns || counts.Mode != evidence.Off)
+	mr.learns = known && counts.Counts()
 }
 
 // load returns a published map, nil before there is one.

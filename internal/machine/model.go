@@ -55,7 +55,7 @@ func applyCreateModel(m *Machine, ctx *entryContext, tenant string, c command.Cr
 	if err != nil {
 		return nil, err
 	}
-	initial := actors.Initial{ID: rec.ID, Spec: &spec, JSON: stateOf(&c.Fields), Index: ctx.index}
+	initial := actors.Initial{ID: rec.ID, Spec: &spec, JSON: stateOf(&c.Fields), Index: ctx.index, At: m.evidenceTime(ctx)}
 	if c.Evidence != nil {
 		initial.EvidenceState, initial.Since = c.Evidence, m.since(ctx, m.tenants[tenant], c.Through)
 	}
@@ -147,7 +147,7 @@ func applyUpdateModel(m *Machine, ctx *entryContext, tenant string, c command.Up
 	if c.Fields.Relearns() {
 		m.Monitor.Renew(tenant, c.ID, ctx.at)
 	}
-	mr.Actor.Send(&actors.Configure{Index: ctx.index, Spec: &spec, Evidence: counts, JSON: stateOf(&c.Fields), Learner: learner, Pending: ctx.pending})
+	mr.Actor.Send(&actors.Configure{Index: ctx.index, Spec: &spec, Evidence: counts, JSON: stateOf(&c.Fields), Learner: learner, At: m.evidenceTime(ctx), Pending: ctx.pending})
 	return &rec.Model, nil
 }
 
@@ -184,7 +184,7 @@ func applyInstallTraining(m *Machine, ctx *entryContext, tenant string, c comman
 	} else {
 		ctx.batch.PutState(t.Ordinal, c.ID, rec.Version, c.State)
 		mr.Actor.Send(&actors.Install{
-			Index: ctx.index, State: c.State, Since: m.since(ctx, t, c.Through), TrainedAt: int64(ctx.at), Bounded: m.bounded(), Pending: ctx.pending,
+			Index: ctx.index, State: c.State, Since: m.since(ctx, t, c.Through), TrainedAt: int64(ctx.at), Bounded: m.bounded(), At: m.evidenceTime(ctx), Pending: ctx.pending,
 		})
 	}
 	m.dropOldVersions(ctx, t, old, rec)
@@ -207,7 +207,7 @@ func applyResetLearning(m *Machine, ctx *entryContext, tenant string, c command.
 	m.keep(ctx, t, mr, old.Version)
 	mr.replace(rec)
 	m.Monitor.Renew(tenant, c.ID, ctx.at)
-	mr.Actor.Send(&actors.Reset{Index: ctx.index, Pending: ctx.pending})
+	mr.Actor.Send(&actors.Reset{Index: ctx.index, At: m.evidenceTime(ctx), Pending: ctx.pending})
 	m.keep(ctx, t, mr, rec.Version)
 	m.dropOldVersions(ctx, t, old, rec)
 	return &rec.Model, nil
@@ -234,7 +234,7 @@ func applyRestoreVersion(m *Machine, ctx *entryContext, tenant string, c command
 	mr.replace(rec)
 	m.Monitor.Renew(tenant, c.ID, ctx.at)
 	ctx.batch.PutState(t.Ordinal, c.ID, rec.Version, state)
-	mr.Actor.Send(&actors.Install{Index: ctx.index, State: state, Pending: ctx.pending})
+	mr.Actor.Send(&actors.Install{Index: ctx.index, State: state, At: m.evidenceTime(ctx), Pending: ctx.pending})
 	m.dropOldVersions(ctx, t, old, rec)
 	return &rec.Model, nil
 }
@@ -256,7 +256,7 @@ func applyImportModel(m *Machine, ctx *entryContext, tenant string, c command.Im
 	if err != nil {
 		return nil, err
 	}
-	m.Directory.put(m.start(rec, actors.Initial{ID: rec.ID, Spec: &spec, JSON: stateOf(f), State: c.State, Index: ctx.index}))
+	m.Directory.put(m.start(rec, actors.Initial{ID: rec.ID, Spec: &spec, JSON: stateOf(f), State: c.State, Index: ctx.index, At: m.evidenceTime(ctx)}))
 	for i, v := range rec.Versions {
 		if c.States[i] != nil {
 			ctx.batch.PutState(m.tenants[tenant].Ordinal, rec.ID, v.Version, c.States[i])

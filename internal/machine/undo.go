@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/praetor-engine/praetor/actors"
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -49,6 +50,12 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 	if done.Outcomes == 0 && c.Undone == 0 {
 		return done, decision.Errorf(decision.KindNotFound,
 			"there are no outcomes of an import %q: it has another name, it is undone, or its outcomes are no longer in the history", c.ImportID)
+	}
+	// The first command takes the whole import out of the evidence, the last what came meanwhile.
+	if m.evidenceTime(ctx) != 0 && (c.Undone == 0 || !more) {
+		for _, mr := range t.models {
+			mr.Actor.Send(&actors.UndoImport{Index: ctx.index, ImportID: c.ImportID, Pending: ctx.pending})
+		}
 	}
 	for _, model := range learned {
 		done.ModelsToTrain = append(done.ModelsToTrain, model)

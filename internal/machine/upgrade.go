@@ -48,7 +48,7 @@ func applyUpgradeModel(m *Machine, ctx *entryContext, tenant string, c command.U
 	}
 	done := Upgrade{Upgraded: &made.Model}
 	mr.replace(source)
-	next := m.start(made, actors.Initial{ID: made.ID, Spec: &spec, Index: ctx.index})
+	next := m.start(made, actors.Initial{ID: made.ID, Spec: &spec, Index: ctx.index, At: m.evidenceTime(ctx)})
 	m.Directory.put(next)
 	m.keep(ctx, t, next, made.Version)
 	if c.ExperimentID != "" {

@@ -139,14 +139,19 @@ func IsContact(o *decision.Outcome, impression bool) bool {
 	return o.OfferID != "" && o.CustomerID != "" && (impression || o.Class != decision.Neutral)
 }
 
+// Before returns the summary of an outcome's customer with its offer. It is for the goroutine that records.
+func (t *Table) Before(o *decision.Outcome) decision.Summary {
+	t.before.Open(t, o.CustomerID)
+	before, _ := t.before.Summary(o.OfferID)
+	t.before.customer = "" // part of the log's entry
+	return before
+}
+
 // Record applies one outcome to the summary of its customer with its offer and
 // returns the summary as it was before.
 func (t *Table) Record(o *decision.Outcome, impression bool, limits *Limits) decision.Summary {
 	if !IsContact(o, impression) {
-		t.before.Open(t, o.CustomerID)
-		before, _ := t.before.Summary(o.OfferID)
-		t.before.customer = "" // part of the log's entry
-		return before
+		return t.Before(o)
 	}
 	if len(o.CustomerID) > MaxCustomerID {
 		t.counters.Untracked.Add(1)

@@ -136,3 +136,10 @@ const MaxClockAhead = decision.Time(24 * time.Hour / time.Millisecond)
 
 // ErrScope refuses a request about what the key is not limited to.
 var ErrScope = decision.Errorf(decision.KindForbidden, "the key is limited to other families or optimizations")
+
+// Level returns the level of the log that the state machine applies commands with.
+func (c *Core) Level() uint8 {
+	c.Machine.RLock()
+	defer c.Machine.RUnlock()
+	return c.Machine.Catalogue.Settings().Level
+}

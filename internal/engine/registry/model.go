@@ -100,10 +100,11 @@ func (s *Registry) CreateModel(ctx context.Context, w core.Write, f catalogue.Mo
 		return nil, core.Receipt{}, err
 	}
 	c := command.CreateModel{ID: core.NewID("model"), Fields: f}
-	if err := s.recall(ctx, w.Principal.TenantID, &c); err != nil {
+	h := configuring(&w, command.KindCreateModel, f.Config)
+	if err := s.recall(ctx, h, &c); err != nil {
 		return nil, core.Receipt{}, err
 	}
-	return core.Do[*catalogue.Model](ctx, s.Core, configuring(&w, command.KindCreateModel, f.Config), c)
+	return core.Do[*catalogue.Model](ctx, s.Core, h, c)
 }
 
 // configuring returns the header of a command that brings a model's config. An older build

@@ -2,8 +2,10 @@ package registry
 
 import (
 	"context"
+	"time"
 
 	"github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/evidence"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -16,8 +18,10 @@ const maxRecalled = 1_000_000
 
 // recall gives a new model the evidence that the recorded outcomes are, so that its
 // ladder and its resets know the offers from the start. It reads the history here and
-// not while the command is applied, which all writes would wait for.
-func (s *Registry) recall(ctx context.Context, tenant string, c *command.CreateModel) error {
+// not while the command is applied, which all writes would wait for. It raises the header's
+// level where older builds cannot read the evidence.
+func (s *Registry) recall(ctx context.Context, h *command.Header, c *command.CreateModel) error {
+	tenant := h.Tenant
 	t, err := s.Machine.Directory.Tenant(tenant)
 	if err != nil {
 		return nil // the log refuses it
@@ -32,7 +36,7 @@ func (s *Registry) recall(ctx context.Context, tenant string, c *command.CreateM
 		return err
 	}
 	config := modelconfig.EvidenceOf(m, &spec)
-	if config.Mode == evidence.Off && !config.Learns {
+	if !config.Counts() {
 		return nil
 	}
 	through := s.Machine.History.Applied()
@@ -40,9 +44,16 @@ func (s *Registry) recall(ctx context.Context, tenant string, c *command.CreateM
 	if recorded > maxRecalled {
 		src.After = through - uint64(float64(through)*maxRecalled/float64(recorded))
 	}
+	current := s.Level() >= command.LevelEvidence
+	if current { // of open decisions the history has the successes alone
+		src.At, h.Level = decision.TimeOf(time.Now()), command.LevelEvidence
+	}
 	set := evidence.New(config)
 	err = src.Scan(ctx, func(ex *learn.Example) error {
 		o := evidence.OutcomeOf(ex)
+		if current {
+			o.ImportID = ex.ImportID
+		}
 		set.Observe(&o)
 		return nil
 	})

@@ -141,7 +141,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		return err
 	}
 	trained.Metrics.Warnings = warnings(&spec, &trained.Metrics)
-	if spec.Reward.Silence && modelconfig.Blends(&rec.Model, &spec) {
+	if spec.Reward.Silence && modelconfig.Blends(&rec.Model, &spec) && s.Level() < command.LevelEvidence {
 		trained.Metrics.Warnings = append(trained.Metrics.Warnings, blendWarning)
 	}
 	src.Describe(&trained.Metrics)

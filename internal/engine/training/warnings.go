@@ -40,7 +40,7 @@ func warnings(spec *learn.Spec, m *learn.Metrics) []string {
 	return nil
 }
 
-// blendWarning is for a model whose scores blend will correct by successes alone. A training empties
-// the sums of blend, so no earlier outcomes hold the correction back.
+// blendWarning is for a model whose scores blend will correct by successes alone: below
+// command.LevelEvidence. A training empties the sums of blend, so no earlier outcomes hold the correction back.
 const blendWarning = "blend counts successes at once and silence only after the reward window, so scores are far too high for some windows " +
-	"after traffic begins or grows; report refusals at once, or use a contextual_bandit"
+	"after traffic begins or grows; this ends when the upgrade of the cluster is complete"

@@ -1,0 +1,123 @@
+package actors
+
+import (
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/evidence"
+	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/learn/types"
+)
+
+// takers says who takes a step of a decision: its provisional silence, or its label.
+type takers struct{ evidence, learner bool }
+
+// observe counts the outcomes as evidence, and a learner that learns from
+// outcomes learns. What a paused scope brings does neither.
+func (a *modelActor) observe(msg *Observe) {
+	if !a.typ.Learns(a.spec) && a.evidence.Config().Mode == evidence.Off {
+		return
+	}
+	silence := a.countsSilence(msg.At)
+	if silence && a.evidence.Early() == 0 { // the log has just got the level
+		a.evidence.CountEarly(msg.At)
+	}
+	learns, provisional := a.typ.Learns(a.spec), types.CountsProvisionally(a.spec)
+	for i := range msg.Outcomes {
+		o := &msg.Outcomes[i]
+		var early takers // of the decision's provisional silence
+		if at, ok := countedAt(o); ok {
+			early.learner = provisional && at >= msg.Since
+			early.evidence = early.learner || silence && at >= a.evidence.Early()
+		}
+		by := takers{evidence: true, learner: learns}
+		switch {
+		case o.Provisional:
+			by = early
+		case o.CountedAlready(msg.ByOffer):
+			by = takers{evidence: !early.evidence, learner: learns && !early.learner}
+		case early.evidence:
+			a.uncount(msg, o, early)
+		}
+		by.learner = by.learner && !(msg.Trained && a.wasOpen(o, msg.Since, msg.AnyWindow))
+		if a.count(msg, o, by, 1) {
+			a.learner.Observe(&a.example)
+		}
+	}
+}
+
+// countedAt returns when an outcome's decision was made, if its silence counts provisionally.
+func countedAt(o *decision.Outcome) (at int64, ok bool) {
+	switch {
+	case o.Provisional:
+		return o.At, true
+	case o.Counted != nil:
+		return o.Counted.At, true
+	}
+	return 0, false
+}
+
+// uncount takes back that the silence of an outcome's decision counted, where the outcome
+// labels the decision.
+func (a *modelActor) uncount(msg *Observe, o *decision.Outcome, by takers) {
+	if _, _, labels := a.spec.Label(o); !labels {
+		return
+	}
+	if silence := o.Silence(); a.count(msg, &silence, by, -1) {
+		a.learner.(learn.Unlearner).Unlearn(&a.example)
+	}
+}
+
+// count adds an outcome to the evidence, or with the sign −1 takes it back. It reports whether the
+// learner is to do the same with a.example.
+func (a *modelActor) count(msg *Observe, o *decision.Outcome, by takers, sign float64) bool {
+	if by == (takers{}) {
+		return false
+	}
+	seen, ok := a.evidenceOf(o, msg.At)
+	if !ok {
+		return false
+	}
+	if !by.evidence {
+		return a.evidence.Admits(seen.OfferID, seen.CategoryID, seen.ChannelID)
+	}
+	if a.evidence.Config().Mode == evidence.Blend && !a.typ.Learns(a.spec) {
+		seen.Score, seen.Scored = a.predict(&a.example, !msg.NewOffers)
+	}
+	seen.Weight *= sign
+	return a.evidence.Observe(&seen) && by.learner
+}
+
+// evidenceOf makes a.example of an outcome and returns it as evidence, without a score; ok is false
+// when it teaches the model nothing. now is Observe.At.
+func (a *modelActor) evidenceOf(o *decision.Outcome, now int64) (seen evidence.Outcome, ok bool) {
+	if !a.spec.Example(a.model.id, o, &a.example, &a.scratch) {
+		return seen, false
+	}
+	seen = evidence.OutcomeOf(&a.example)
+	if now == 0 {
+		return seen, true
+	}
+	seen.ImportID, seen.Now = o.ImportID, now
+	if a.spec.Reward.Silence {
+		if at, ok := countedAt(o); ok {
+			seen.Decided = at
+		} else if second, ok := o.DecidedAt(); ok {
+			seen.Decided = int64(second) + 999 // in doubt it counts: it has no other step
+		}
+		if seen.Decided != 0 { // a late success must not fade later than the silence of its time
+			seen.At = min(seen.At, seen.Decided)
+		}
+	}
+	return seen, true
+}
+
+// countsSilence reports whether the evidence counts silence provisionally. at is Observe.At.
+func (a *modelActor) countsSilence(at int64) bool {
+	return at != 0 && a.spec.Reward.Silence && a.evidence.Config().Counts()
+}
+
+// beginEvidence notes that the evidence has missed the outcomes until now.
+func (a *modelActor) beginEvidence(at int64) {
+	if a.countsSilence(at) {
+		a.evidence.Begin(at)
+	}
+}

@@ -1,0 +1,177 @@
+package actors
+
+import (
+	"container/heap"
+	"encoding/json"
+	"flag"
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/evidence"
+	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/learn/types"
+	"github.com/praetor-engine/praetor/internal/pending"
+)
+
+var silenceRuns = flag.Int("silence-runs", 1, "runs of each case of TestEvidenceWithSilence; above 1 it also shows slower answers and level 12")
+
+const (
+	minute = decision.Time(60_000)
+	window = 60 * minute
+	dawn   = decision.Time(1_770_000_000_000)
+)
+
+// shop has one offer and reports acceptances alone. Its model is an actor without a mailbox, and
+// gets silence from a node's store of pending decisions.
+type shop struct {
+	a       *modelActor
+	pending *pending.Store
+	rng     *rand.Rand
+	now     decision.Time
+	older   bool // the log is below command.LevelEvidence
+	coming  acceptances
+
+	perMinute int
+	rate      float64
+	delay     decision.Time // the mean, of an exponential distribution that ends with the window
+}
+
+type acceptance struct {
+	id string
+	at decision.Time
+}
+
+type acceptances []acceptance
+
+func (h acceptances) Len() int           { return len(h) }
+func (h acceptances) Less(i, j int) bool { return h[i].at < h[j].at }
+func (h acceptances) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *acceptances) Push(x any)        { *h = append(*h, x.(acceptance)) }
+func (h *acceptances) Pop() (last any) {
+	last, *h = (*h)[len(*h)-1], (*h)[:len(*h)-1]
+	return last
+}
+
+func newShop(c evidence.Config, delay decision.Time, older bool, seed uint64) *shop {
+	s := &shop{
+		pending: pending.New(pending.Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20}),
+		rng:     rand.New(rand.NewPCG(seed, 1)), now: dawn, older: older, perMinute: 30, rate: 0.28, delay: delay,
+	}
+	spec := &learn.Spec{Type: decision.Scorecard, Config: json.RawMessage(`{"baseScore":30,"rules":[]}`), Reward: learn.Reward{Silence: true, Window: window}}
+	s.a = &modelActor{model: &Model{id: "m"}, spec: spec, evidence: evidence.New(c), workspace: new(workspace)}
+	s.a.typ, _ = types.Of(spec.Type)
+	s.a.learner, _ = s.a.typ.New(*spec, nil)
+	s.a.beginEvidence(s.at())
+	return s
+}
+
+func (s *shop) at() int64 {
+	if s.older {
+		return 0
+	}
+	return int64(s.now)
+}
+
+func (s *shop) send(m *pending.Match, o decision.Outcome) {
+	o.DecisionID, o.Joined, o.Counted, o.OfferID, o.CategoryID = m.ID, true, m.Counted, m.OfferID, m.CategoryID
+	s.a.observe(&Observe{Outcomes: []decision.Outcome{o}, ByOffer: true, At: s.at()})
+}
+
+func (s *shop) run(d decision.Time) {
+	const step = minute / 6
+	all := func(string, string) bool { return true }
+	for end := s.now + d; s.now < end; {
+		n := decision.Time(s.perMinute / 6)
+		for i := range n {
+			at := s.now + i*step/n
+			id := string(s.pending.NewID(nil, 1, "f", at, s.rng))
+			s.pending.Remember(&pending.Decision{ID: id, TenantID: "t", Tenant: 1, At: at, Window: window, Family: "f", Offers: []pending.Offer{{ID: "o", CategoryID: "k"}}})
+			if s.rng.Float64() < s.rate {
+				heap.Push(&s.coming, acceptance{id, at + min(decision.Time(float64(s.delay)*s.rng.ExpFloat64()), window-1)})
+			}
+		}
+		for s.now += step; len(s.coming) > 0 && s.coming[0].at <= s.now; {
+			c := heap.Pop(&s.coming).(acceptance)
+			m := s.pending.Seek(1, "t", &pending.Question{ID: c.id})
+			s.send(&m, decision.Outcome{Type: "accept", Class: decision.Positive, At: int64(c.at)})
+			s.pending.Label(1, "t", c.id, c.at, true, func(string) bool { return true })
+		}
+		for _, m := range s.pending.Provisional(s.now, all, math.MaxInt) {
+			s.send(&m, decision.Outcome{Type: decision.NoResponse, Provisional: true, At: int64(m.At)})
+		}
+		for due, ok := s.pending.Due(s.now, all); ok; due, ok = s.pending.Due(s.now, all) {
+			for _, m := range due.Silent {
+				s.send(&m, decision.Outcome{Type: decision.NoResponse, At: int64(m.At + window)})
+			}
+			s.pending.Done(due)
+		}
+	}
+}
+
+func (s *shop) adapt(action evidence.Action) {
+	_, _ = s.a.evidence.Apply(evidence.Request{Action: action, Scope: evidence.ScopeOffer, ScopeID: "o", ResetTo: evidence.Zero}, int64(s.now), true)
+}
+
+func (s *shop) score() float64 {
+	own, _ := s.a.predict(&learn.Example{}, false)
+	return s.a.evidence.Publish().Score(&evidence.Query{OfferID: "o", Score: own, Scored: true, At: int64(s.now)}).Score
+}
+
+// The scores are near the true rate half a window, one and two windows after an event. Blend's model
+// says 0.23.
+func TestEvidenceWithSilence(t *testing.T) {
+	steady := func(s *shop) { s.run(2 * window) }
+	cases := []struct {
+		name     string
+		halfLife decision.Time
+		until    func(*shop) // the event
+	}{
+		{"start", 0, func(*shop) {}},
+		{"steady", 0, steady},
+		{"growth", 0, func(s *shop) { s.perMinute = 6; steady(s); s.perMinute = 60 }},
+		{"drift", 10 * minute, func(s *shop) { steady(s); s.rate = 0.1; s.run(window / 2) }},
+		{"slow answers", 30 * minute, func(s *shop) { s.delay = 10 * minute; steady(s) }},
+		{"training", 0, func(s *shop) { steady(s); s.a.evidence.ForgetScores(s.at()) }},
+		{"reset", 0, func(s *shop) { steady(s); s.adapt(evidence.ActionReset) }},
+		{"pause", 30 * minute, func(s *shop) {
+			s.run(window)
+			s.adapt(evidence.ActionPause)
+			s.run(window)
+			s.adapt(evidence.ActionResume)
+		}},
+	}
+	delays, levels, modes := []decision.Time{minute / 2}, []bool{false}, []evidence.Mode{evidence.Blend}
+	if *silenceRuns > 1 {
+		delays, levels, modes = append(delays, 10*minute), append(levels, true), append(modes, evidence.Ladder)
+	}
+	for _, c := range cases {
+		for _, mode := range modes {
+			config := evidence.DefaultConfig()
+			config.Mode, config.HalfLifeDays = mode, float64(c.halfLife)/float64(24*window)
+			for _, delay := range delays {
+				for _, older := range levels {
+					var means, errs [3]float64
+					var truth float64
+					for seed := range uint64(*silenceRuns) {
+						s := newShop(config, delay, older, seed)
+						c.until(s)
+						for i, d := range [...]decision.Time{window / 2, window / 2, window} {
+							s.run(d)
+							truth = s.rate
+							means[i] += s.score() / float64(*silenceRuns)
+							errs[i] = max(errs[i], math.Abs(s.score()-truth))
+						}
+					}
+					t.Logf("%s, %s, answers after %d s, level 12 %v: means %.3f, largest errors %.3f, truth %v", c.name, mode, delay/1000, older, means, errs, truth)
+					for _, got := range means {
+						if !older && delay < minute && math.Abs(got-truth) > 0.05 { // three standard errors of 750 decisions
+							t.Errorf("%s, %s: the score is %.3f, want about %v", c.name, mode, got, truth)
+						}
+					}
+				}
+			}
+		}
+	}
+}

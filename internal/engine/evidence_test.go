@@ -1,0 +1,162 @@
+package engine
+
+import (
+	"fmt"
+	"math"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/evidence"
+	"github.com/praetor-engine/praetor/internal/machine"
+)
+
+// evidenceOf returns the positives and negatives of a model's rows in a scope.
+func (n *node) evidenceOf(id string, scope evidence.Scope) (text string) {
+	n.t.Helper()
+	rows, err := n.Monitoring.Adaptations(n.tenant, id, scope, core.Page{Limit: 100})
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	for _, r := range rows.Items {
+		text += fmt.Sprintf("%s %.6g:%.6g;", r.ScopeID, r.Positives, r.Negatives)
+	}
+	return text
+}
+
+// A client that sends acceptances alone, half of them after their silence has counted.
+func TestEvidenceCountsSilenceBeforeTheWindowEnds(t *testing.T) {
+	n := fresh(t, quick)
+	model := func(key, mode string) string {
+		return n.model(key, decision.Scorecard, "family", `"f"`, "config", halfCard, "learningConfig", `{"adaptive":"`+mode+`","reward":{"silence":"negative"}}`).ID
+	}
+	ids := map[string]string{"blend": model("blend", "blend"), "ladder": model("ladder", "ladder")}
+	var late []string
+	for i := range 300 {
+		switch id, _ := n.decide(ids["blend"], fmt.Sprint("c", i), travel); i % 6 {
+		case 0:
+			n.respond(id, "accept")
+		case 1:
+			late = append(late, id)
+		}
+	}
+	n.Outcomes.CountSilence(n.ctx, now()+oneHour/2)
+	for _, id := range late {
+		n.respond(id, "accept")
+	}
+	n.snapshot()
+	n = n.restart(t)
+	for name, id := range ids {
+		if got := n.scoreOf(id, travel.ID).Score; math.Abs(got-1.0/3) > 0.03 {
+			t.Errorf("%s: the score is %.3f within the window, want about 0.333", name, got)
+		}
+	}
+	later := model("later", "ladder")
+	if got := n.evidenceOf(later, evidence.ScopeGlobal); got != " 0:0;" {
+		t.Errorf("a new model starts with %s, want nothing of open decisions", got)
+	}
+	n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
+	for name, id := range ids {
+		if got := n.evidenceOf(id, evidence.ScopeOffer); got != "travel 100:200;" {
+			t.Errorf("%s: the evidence is %s after the window, want 100:200", name, got)
+		}
+	}
+}
+
+// A silence is scored with the customer's history, as an answer is.
+func TestBlendScoresSilenceWithTheHistory(t *testing.T) {
+	n := fresh(t, quick)
+	card := `{"baseScore":30,"rules":[{"field":"interaction.impressions","operator":"gte","value":1,"points":40}]}`
+	m := n.model("m", decision.Scorecard, "config", card, "interactionFeatures", `{"features":["impressions"]}`, "learningConfig", `{"adaptive":"blend","reward":{"silence":"negative"}}`)
+	n.record(outcome("impression", "c", travel.ID))
+	for i := range 20 {
+		if id, _ := n.decide(m.ID, "c", travel); i%2 == 0 {
+			n.respond(id, "accept")
+		}
+	}
+	n.Outcomes.CountSilence(n.ctx, now()+oneHour/2)
+	rows, err := n.Monitoring.Adaptations(n.tenant, m.ID, evidence.ScopeGlobal, core.Page{Limit: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r, want := rows.Items[0], n.scoreOf(m.ID, travel.ID).Own; want < 0.7 || r.Negatives == 0 || math.Abs(*r.MeanScore-want) > 1e-6 {
+		t.Errorf("%v silences and the mean score %v, want some and %v", r.Negatives, *r.MeanScore, want)
+	}
+}
+
+func TestUndoTakesAnImportOutOfTheEvidence(t *testing.T) {
+	n := fresh(t, quick)
+	model := func(key, mode string) string {
+		return n.model(key, decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"`+mode+`"}`).ID
+	}
+	ladder, blend, managed := model("ladder", "ladder"), model("blend", "blend"), model("managed", "ladder")
+	for _, offer := range []string{"o1", "o2", "o3"} {
+		n.record(append(in(9, "click", offer, "cards"), in(91, "dismiss", offer, "cards")...)...)
+	}
+	want := n.scoreOf(blend, "o1").Score
+	adapt(t, n, managed, evidence.Body{Action: evidence.ActionPause, OfferID: "o2"})
+	for _, offer := range []string{"o1", "o2", "o3"} {
+		all := in(200, "click", offer, "cards") // more than one command takes back
+		for i := range all {
+			all[i].ImportID = "july"
+		}
+		n.record(all...)
+	}
+	adapt(t, n, managed, evidence.Body{OfferID: "o3", ResetTo: evidence.Zero})
+	later := model("later", "ladder")
+	n.snapshot()
+	n = n.restart(t)
+	if _, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "july"); err != nil {
+		t.Fatal(err)
+	}
+	for id, want := range map[string]string{ladder: "o1 9:91;o2 9:91;o3 9:91;", later: "o1 9:91;o2 9:91;o3 9:91;", managed: "o1 9:91;o2 9:91;o3 0:0;"} {
+		if got := n.evidenceOf(id, evidence.ScopeOffer) + n.evidenceOf(id, evidence.ScopeGlobal); got != want+" 27:273;" {
+			t.Errorf("the evidence is %s, want %s 27:273;", got, want)
+		}
+	}
+	if got := n.scoreOf(blend, "o1").Score; math.Abs(got-want) > 1e-9 {
+		t.Errorf("blend scores %v, want %v as before the import", got, want)
+	}
+}
+
+// applyAtLevel has the state machine apply commands as at a level of the log.
+func (n *node) applyAtLevel(level uint8) {
+	n.t.Helper()
+	n.Machine.RLock()
+	settings := n.Machine.Catalogue.Settings()
+	n.Machine.RUnlock()
+	settings.Level = level
+	if _, _, err := core.Do[machine.Nothing](n.ctx, n.Outcomes.Core, &command.Header{Kind: command.KindSetSettings}, command.SetSettings{Settings: settings}); err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// An older node counts neither silence early nor imports apart, and cannot read evidence that does.
+func TestEvidenceWaitsForItsLevel(t *testing.T) {
+	n := fresh(t, quick)
+	n.applyAtLevel(12)
+	n.record(imported("july", in(5, "click", travel.ID, "")...)...)
+	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"blend","reward":{"silence":"negative"}}`)
+	n.record(imported("august", in(5, "click", travel.ID, "")...)...)
+	for i := range 100 {
+		if id, _ := n.decide(m.ID, fmt.Sprint("c", i), travel); i%2 == 0 {
+			n.respond(id, "accept")
+		}
+	}
+	n.Outcomes.CountSilence(n.ctx, now()+oneHour/2)
+	adapt(t, n, m.ID, evidence.Body{Action: evidence.ActionPause, OfferID: travel.ID})
+	adapt(t, n, m.ID, evidence.Body{Action: evidence.ActionResume, OfferID: travel.ID})
+	if _, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "august"); err != nil {
+		t.Fatal(err)
+	}
+	mr, _ := n.Machine.Directory.Find(n.tenant, m.ID)
+	if got, version := n.evidenceOf(m.ID, evidence.ScopeOffer), (<-mr.Actor.Capture()).Evidence[0]; got != "travel 60:0;" || version != 1 {
+		t.Errorf("level 12: the evidence is %s in version %d, want 60:0 in version 1", got, version)
+	}
+	n.applyAtLevel(13)
+	n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
+	if got := n.evidenceOf(m.ID, evidence.ScopeOffer); got != "travel 60:50;" {
+		t.Errorf("the evidence is %s, want the silence of the decisions that were open at the upgrade, 60:50", got)
+	}
+}

@@ -128,6 +128,21 @@ func TestUndoImportGoesOn(t *testing.T) {
 	check(n, 0)
 }
 
+// The command that takes the last outcome back completes the undo, also if it is full. Otherwise a
+// request that ends with it leaves the copies in lake and decision log, and the next finds no import.
+func TestAFullCommandCompletesAnUndo(t *testing.T) {
+	for _, level := range []uint8{command.LevelUndoEnds - 1, command.LevelUndoEnds} {
+		n := fresh(t, quick)
+		n.applyAtLevel(level)
+		n.record(imported("july", repeat(500, outcome("click", "c0", "o0"))...)...)
+		w := n.w()
+		one, _, err := core.Do[machine.UndoneImport](n.ctx, n.Engine.Core, w.Header(command.KindUndoImport), command.UndoImport{ImportID: "july"})
+		if want := level >= command.LevelUndoEnds; err != nil || one.Outcomes != 500 || one.Complete != want {
+			t.Errorf("level %d: got %+v, %v, want 500 outcomes and complete: %v", level, one, err, want)
+		}
+	}
+}
+
 // Every node takes the same outcomes back, whichever is asked.
 func TestUndoImportOnEveryNode(t *testing.T) {
 	nodes := trio(t)

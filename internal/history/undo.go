@@ -22,11 +22,11 @@ const (
 // that were recorded first, and calls f with each: it is gone from then on, from the
 // summary of its customer with its offer too. recorded is a time at or before that of the
 // entry that brought it. The outcome is valid during the call only. impression says which
-// types of outcomes are impressions. more says that there may be more: another entry is to
-// go on.
+// types of outcomes are impressions. more says that another entry is to go on: with exact, that
+// there are more outcomes; without it, as in older builds, that there may be.
 //
 // It reads from disk, as few commands do: what it finds there is the same on every node.
-func (b *Batch) UndoImport(tenant uint32, importID string, impression func(outcomeType string) bool, f func(o *decision.Outcome, recorded int64)) (more bool) {
+func (b *Batch) UndoImport(tenant uint32, importID string, exact bool, impression func(outcomeType string) bool, f func(o *decision.Outcome, recorded int64)) (more bool) {
 	t := b.image.tenant(tenant)
 	if b.err != nil || t == nil {
 		return false
@@ -41,10 +41,14 @@ func (b *Batch) UndoImport(tenant uint32, importID string, impression func(outco
 		start = done
 	}
 	j.from = start
-	n := 0
+	n, full := 0, false
 	b.check(u.each(kindImport, j.hash, start, false, func(o *decision.Outcome) (bool, error) {
 		if o.ImportID != importID {
 			return true, nil // the hashes agree
+		}
+		if full {
+			more = true
+			return false, nil
 		}
 		if err := u.takeBack(o); err != nil {
 			return false, err
@@ -52,7 +56,8 @@ func (b *Batch) UndoImport(tenant uint32, importID string, impression func(outco
 		f(o, t.uncount(o.ID))
 		n++
 		j.to = after(o.ID)
-		more = n == maxUndone || u.reads >= maxReads
+		full = n == maxUndone || u.reads >= maxReads
+		more = full && !exact
 		return !more, nil
 	}))
 	if n > 0 {

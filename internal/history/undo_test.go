@@ -23,7 +23,7 @@ func TestUndoImport(t *testing.T) {
 	left := imported
 	for index := uint64(3); ; index++ {
 		b := s.Begin(index, 2000)
-		more := b.UndoImport(1, "july", seen, func(o *decision.Outcome, recorded int64) {
+		more := b.UndoImport(1, "july", true, seen, func(o *decision.Outcome, recorded int64) {
 			if left--; o.ImportID != "july" || recorded != 1000 {
 				t.Errorf("%+v of %d is undone", o, recorded)
 			}

@@ -31,16 +31,16 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 	if t == nil {
 		return UndoneImport{}, decision.Errorf(decision.KindNotFound, "tenant %q does not exist", tenant)
 	}
-	done := UndoneImport{ImportID: c.ImportID}
+	done, level := UndoneImport{ImportID: c.ImportID}, m.Catalogue.Settings().Level
 	learned := map[string]UndoneModel{}
 	impression := func(outcomeType string) bool {
 		_, impression, _ := m.Catalogue.ResolveOutcome(tenant, outcomeType)
 		return impression
 	}
-	more := ctx.batch.UndoImport(t.Ordinal, c.ImportID, impression, func(o *decision.Outcome, recorded int64) {
+	more := ctx.batch.UndoImport(t.Ordinal, c.ImportID, level >= command.LevelUndoEnds, impression, func(o *decision.Outcome, recorded int64) {
 		done.Outcomes++
 		m.forget(ctx, t, o)
-		m.Offers.Undo(t.ID, o, impression(o.Type), m.Catalogue.Settings().Level)
+		m.Offers.Undo(t.ID, o, impression(o.Type), level)
 		for id, mr := range t.models {
 			if _, known := learned[id]; !known && mr.learned(o, decision.Time(recorded)) {
 				learned[id] = UndoneModel{ID: id, Key: mr.Record().Key}

@@ -97,6 +97,7 @@ func (a *modelActor) evidenceOf(o *decision.Outcome, now int64) (seen evidence.O
 		return seen, true
 	}
 	seen.ImportID, seen.Now = o.ImportID, now
+	seen.At = min(seen.At, now) // a time in the future would fade all other evidence
 	if a.spec.Reward.Silence {
 		if at, ok := countedAt(o); ok {
 			seen.Decided = at

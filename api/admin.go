@@ -57,6 +57,9 @@ type UndoneImport struct {
 	// ModelsToTrain are those that learned from the outcomes: that stays until they are
 	// trained again, or reset.
 	ModelsToTrain []ModelName `json:"modelsToTrain"`
+	// DecisionsLost had their only answer from the import, and their reward windows are over. They
+	// get no silence any more, so rates lack them.
+	DecisionsLost int `json:"decisionsLost,omitempty"`
 }
 
 // ModelName names a model that learned from an import.

@@ -6476,8 +6476,9 @@ components:
         complete: {type: boolean, description: "false: there are more; send the request again"}
         modelsToTrain:
           type: array
-          description: "the models that learned from these outcomes. A training does not take them out of the rates of `adaptive: ladder`"
+          description: the models that learned from these outcomes
           items: {$ref: "#/components/schemas/ModelToTrain"}
+        decisionsLost: {type: integer, format: int64, description: "decisions that had their only answer from these outcomes, and get no silence as their reward windows are over; rates lack them. Absent: none"}
     Interaction:
       type: object
       required: [interactionId, customerId, outcome, classification, timestamp]

@@ -91,6 +91,7 @@ func (c *outcomesUndo) Run(ctx context.Context, env *environment) error {
 		}
 		all.ImportID, all.Complete = one.ImportID, one.Complete
 		all.Outcomes += one.Outcomes
+		all.DecisionsLost += one.DecisionsLost
 		for _, m := range one.ModelsToTrain {
 			if !models[m] {
 				models[m] = true
@@ -103,7 +104,10 @@ func (c *outcomesUndo) Run(ctx context.Context, env *environment) error {
 	}
 	fmt.Fprintf(env.out, "took back %d outcomes of import %s\n", all.Outcomes, c.ImportID)
 	for _, m := range all.ModelsToTrain {
-		fmt.Fprintf(env.out, "%s learned from them: praetor models train %[1]s   # not enough with adaptive: ladder\n", m.Key)
+		fmt.Fprintf(env.out, "%s learned from them: praetor models train %[1]s\n", m.Key)
+	}
+	if all.DecisionsLost > 0 {
+		fmt.Fprintf(env.out, "WARNING: %d decisions now have no answer and get no silence, as their reward windows are over. Rates lack them until you send an outcome for each, also the refusals\n", all.DecisionsLost)
 	}
 	return nil
 }

@@ -116,8 +116,9 @@ const LevelRareValues = 12
 // LevelEvidence is the level from which evidence counts silence provisionally, and an undo takes an import out of it.
 const LevelEvidence = 13
 
-// LevelUndoEnds is the level from which the command that takes back an import's last outcome always completes the undo.
-const LevelUndoEnds = 13
+// LevelUndo is the level from which an undo opens the decisions that an import answered, and the
+// command that takes back the last outcome always completes it.
+const LevelUndo = 13
 
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.

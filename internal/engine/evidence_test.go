@@ -10,6 +10,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/evidence"
 	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/offers"
 )
 
 // evidenceOf returns the positives and negatives of a model's rows in a scope.
@@ -158,5 +159,63 @@ func TestEvidenceWaitsForItsLevel(t *testing.T) {
 	n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
 	if got := n.evidenceOf(m.ID, evidence.ScopeOffer); got != "travel 60:50;" {
 		t.Errorf("the evidence is %s, want the silence of the decisions that were open at the upgrade, 60:50", got)
+	}
+}
+
+// A wrong file answers open decisions, some of them after their silence has counted. After its undo
+// they are open again: the corrected file answers some, and the others end in silence.
+func TestUndoOpensTheDecisionsOfAnImportAgain(t *testing.T) {
+	n := fresh(t, quick)
+	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"ladder","reward":{"silence":"negative"}}`)
+	var yeses []machine.OutcomeInput
+	for i := range 100 {
+		id, _ := n.decide(m.ID, fmt.Sprint("c", i), travel)
+		yeses = append(yeses, machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, Type: "accept"}})
+	}
+	n.record(imported("wrong", yeses[:35]...)...)
+	n.Outcomes.CountSilence(n.ctx, now()+oneHour/2)
+	n.record(imported("wrong too", yeses[35:70]...)...)
+	for _, name := range []string{"wrong", "wrong too"} {
+		if done, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), name); err != nil || done.DecisionsLost != 0 {
+			t.Fatalf("UndoImport() = %+v, %v, want no lost decision", done, err)
+		}
+	}
+	n = n.restart(t)
+	n.record(imported("right", yeses[30:40]...)...)
+	n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
+
+	all := n.Machine.Offers.Report(n.tenant, offers.Query{Days: 2}, now()+2*oneHour).Total
+	if got := n.evidenceOf(m.ID, evidence.ScopeOffer); got != "travel 10:90;" || all.Positives != 10 || all.Responses != 100 || n.count() != 100 {
+		t.Errorf("the evidence is %s, the offers have %+v, and the history %d rows, want 10 yeses of 100 in all", got, all, n.count())
+	}
+}
+
+// No node remembers a decision after its window, so its silence cannot be recorded any more.
+func TestUndoCountsTheDecisionsThatItCannotOpen(t *testing.T) {
+	n := fresh(t, quick)
+	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"reward":{"silence":"negative"}}`)
+	old, other := outcome("accept", "c", travel.ID), outcome("accept", "c", travel.ID)
+	old.DecisionID, old.ModelID, old.Joined, old.Decided = "old", m.ID, true, now()-2*oneHour
+	n.record(imported("wrong", old, other)...)
+	if done, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "wrong"); err != nil || done.Outcomes != 2 || done.DecisionsLost != 1 {
+		t.Errorf("UndoImport() = %+v, %v, want 2 outcomes and 1 lost decision", done, err)
+	}
+}
+
+// Clients may date outcomes up to a day ahead. All other evidence must not fade until then.
+func TestAnOutcomeOfTheFutureFadesNoEvidence(t *testing.T) {
+	n := fresh(t, quick)
+	model := func(key string) string {
+		return n.model(key, decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"ladder","evidenceHalfLifeDays":0.05}`).ID
+	}
+	before := model("before")
+	n.record(append(in(10, "click", "o1", "cards"), in(90, "dismiss", "o1", "cards")...)...)
+	ahead := in(1, "click", "o1", "cards")
+	ahead[0].At = int64(now() + 20*oneHour)
+	n.record(ahead...)
+	for _, id := range []string{before, model("after")} {
+		if got := n.scoreOf(id, "o1").Score; math.Abs(got-11.0/101) > 0.02 {
+			t.Errorf("the score is %.3f, want about 0.109", got)
+		}
 	}
 }

@@ -131,13 +131,13 @@ func TestUndoImportGoesOn(t *testing.T) {
 // The command that takes the last outcome back completes the undo, also if it is full. Otherwise a
 // request that ends with it leaves the copies in lake and decision log, and the next finds no import.
 func TestAFullCommandCompletesAnUndo(t *testing.T) {
-	for _, level := range []uint8{command.LevelUndoEnds - 1, command.LevelUndoEnds} {
+	for _, level := range []uint8{command.LevelUndo - 1, command.LevelUndo} {
 		n := fresh(t, quick)
 		n.applyAtLevel(level)
 		n.record(imported("july", repeat(500, outcome("click", "c0", "o0"))...)...)
 		w := n.w()
 		one, _, err := core.Do[machine.UndoneImport](n.ctx, n.Engine.Core, w.Header(command.KindUndoImport), command.UndoImport{ImportID: "july"})
-		if want := level >= command.LevelUndoEnds; err != nil || one.Outcomes != 500 || one.Complete != want {
+		if want := level >= command.LevelUndo; err != nil || one.Outcomes != 500 || one.Complete != want {
 			t.Errorf("level %d: got %+v, %v, want 500 outcomes and complete: %v", level, one, err, want)
 		}
 	}

@@ -164,17 +164,23 @@ func (m *Memory) AnsweredEarly(tenantNumber uint32, o *decision.Outcome) bool {
 }
 
 // Remove takes an outcome that was undone off its decision, unless one of its kind came before it.
-func (m *Memory) Remove(tenantNumber uint32, o *decision.Outcome) {
+// It reports whether that was the decision's last answer.
+func (m *Memory) Remove(tenantNumber uint32, o *decision.Outcome) (last bool) {
 	t, kind := m.tenants[tenantNumber], decision.OutcomeKind{Type: o.Type, Class: o.Class}
-	if t == nil || o.DecisionID == "" || slices.Contains(o.Earlier, kind) {
-		return
+	if o.DecisionID == "" || slices.Contains(o.Earlier, kind) {
+		return false
 	}
-	if a, _ := t.find(o); a != nil {
-		t.sum -= a.mix()
-		a.had &^= t.bit(kind)
-		a.early = a.early && slices.ContainsFunc(t.kindsOf(a.had), decision.OutcomeKind.Answers)
-		t.sum += a.mix()
+	answered := o.Answered() // all that is known of a decision that is forgotten
+	if t != nil {
+		if a, _ := t.find(o); a != nil {
+			t.sum -= a.mix()
+			a.had &^= t.bit(kind)
+			answered = slices.ContainsFunc(t.kindsOf(a.had), decision.OutcomeKind.Answers)
+			a.early = a.early && answered
+			t.sum += a.mix()
+		}
 	}
+	return kind.Answers() && !answered
 }
 
 func (t *tenant) at(number uint64) *answered { return &t.ring[number%uint64(len(t.ring))] }

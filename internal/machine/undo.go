@@ -6,6 +6,7 @@ import (
 
 	"github.com/praetor-engine/praetor/actors"
 	"github.com/praetor-engine/praetor/api"
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/erasure"
@@ -37,10 +38,17 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 		_, impression, _ := m.Catalogue.ResolveOutcome(tenant, outcomeType)
 		return impression
 	}
-	more := ctx.batch.UndoImport(t.Ordinal, c.ImportID, level >= command.LevelUndoEnds, impression, func(o *decision.Outcome, recorded int64) {
+	more := ctx.batch.UndoImport(t.Ordinal, c.ImportID, level >= command.LevelUndo, impression, func(o *decision.Outcome, recorded int64) {
 		done.Outcomes++
-		m.forget(ctx, t, o)
+		m.forgetKey(ctx, t, o)
 		m.Offers.Undo(t.ID, o, impression(o.Type), level)
+		if o.Counted != nil && catalogue.Labels(o) && level >= command.LevelUndo { // it took the silence back
+			silence := o.Silence()
+			m.Offers.Record(t.ID, &silence, false, ctx.at, level)
+		}
+		if m.Labels.Remove(t.Ordinal, o) && level >= command.LevelUndo && !m.reopen(ctx, t, o) {
+			done.DecisionsLost++
+		}
 		for id, mr := range t.models {
 			if _, known := learned[id]; !known && mr.learned(o, decision.Time(recorded)) {
 				learned[id] = UndoneModel{ID: id, Key: mr.Record().Key}
@@ -81,13 +89,21 @@ func undoDetails(c, result any) any {
 	}{c.(command.UndoImport).Undone + done.Outcomes, done.Complete}
 }
 
-// forget lets an outcome that was taken back come again: with its idempotency key, and as
-// the label of its decision.
-func (m *Machine) forget(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) {
+// forgetKey lets an outcome that was taken back come again with its idempotency key.
+func (m *Machine) forgetKey(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) {
 	if o.IdempotencyKey != "" {
 		m.Answers.Forget(t.Ordinal, idempotency.KeyOf(t.KeyNumber(), idempotency.Outcome, o.IdempotencyKey), o.ID, ctx.steady)
 	}
-	m.Labels.Remove(t.Ordinal, o)
+}
+
+// reopen lets a decision whose answer was taken back end in silence. It returns false if that is too late.
+func (m *Machine) reopen(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) bool {
+	if m.local.Pending != nil {
+		m.local.Pending.Unlabel(t.Ordinal, t.ID, o)
+	}
+	decided, joined := o.DecidedAt()
+	window := m.silenceWindow(t, o)
+	return !joined || window == 0 || ctx.at < decided+window
 }
 
 // learned reports whether the model learned from an outcome when it came, or in a training

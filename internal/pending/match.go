@@ -73,6 +73,15 @@ func (s *Store) Label(tenant uint32, tenantID, id string, at decision.Time, succ
 	})
 }
 
+// Unlabel says that the answer to a decision was undone: it can end in silence again.
+func (s *Store) Unlabel(tenant uint32, tenantID string, o *decision.Outcome) {
+	s.mark(tenant, tenantID, o.DecisionID, func(v view, flags *byte) {
+		if o.Means(v.family()) {
+			*flags &^= flagLabeled
+		}
+	})
+}
+
 // mark has f change the flags of the decisions with an id.
 func (s *Store) mark(tenant uint32, tenantID, id string, f func(v view, flags *byte)) {
 	hash := hashOf(tenant, id)

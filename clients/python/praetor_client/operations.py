@@ -372,7 +372,7 @@ def _repeatable(session: Session, key: str) -> Steps[bool]:
 
 
 def undo_import(session: Session, /, key: str) -> Steps[JSON]:
-    """Takes a whole import back. Returns the number of `outcomes`, and the `modelsToTrain` that learned from them."""
+    """Takes a whole import back. Returns the number of `outcomes`, the `modelsToTrain` that learned from them, and any `decisionsLost`."""
     undone: JSON = {"importId": key, "outcomes": 0, "modelsToTrain": []}
     while True:
         try:
@@ -382,6 +382,8 @@ def undo_import(session: Session, /, key: str) -> Steps[JSON]:
                 return undone
             raise
         undone["outcomes"] += part["outcomes"]
+        if "decisionsLost" in part:
+            undone["decisionsLost"] = undone.get("decisionsLost", 0) + part["decisionsLost"]
         undone["modelsToTrain"] += [m for m in part["modelsToTrain"] if m not in undone["modelsToTrain"]]
         if part["complete"]:
             return undone

@@ -34,6 +34,7 @@ func (s *Outcomes) UndoImport(ctx context.Context, w core.Write, importID string
 		receipt = r
 		w.IdempotencyKey, w.Fingerprint = "", 0 // a repeated request goes on behind the first command
 		all.Outcomes += done.Outcomes
+		all.DecisionsLost += done.DecisionsLost
 		all.Complete = done.Complete
 		for _, m := range done.ModelsToTrain {
 			if !slices.Contains(all.ModelsToTrain, m) {

@@ -52,7 +52,7 @@ func (s *Registry) recall(ctx context.Context, h *command.Header, c *command.Cre
 	err = src.Scan(ctx, func(ex *learn.Example) error {
 		o := evidence.OutcomeOf(ex)
 		if current {
-			o.ImportID = ex.ImportID
+			o.ImportID, o.At = ex.ImportID, min(o.At, int64(src.At))
 		}
 		set.Observe(&o)
 		return nil

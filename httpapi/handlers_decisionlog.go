@@ -4,7 +4,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
-	"github.com/praetor-engine/praetor/internal/engine/notifications"
+	"github.com/praetor-engine/praetor/internal/logsetting"
 )
 
 // decisionLogRoutes are the routes to what is logged of a model or a family.
@@ -47,7 +47,7 @@ func decisionLogOfFamily(rq *request) catalogue.DecisionLogOf {
 
 // decisionLog reads the body of PUT: what it does not give has its default.
 func (rq *request) decisionLog() (catalogue.DecisionLog, error) {
-	d := notifications.DefaultDecisionLog()
+	d := logsetting.Default()
 	err := rq.form(fields{
 		"enabled":   set(&d.Enabled, rq.boolean),
 		"samplePct": set(&d.SamplePct, rq.percent),

@@ -84,6 +84,7 @@ var may = map[string][]string{
 	"cluster/datadir":              {"internal/durable", "cluster/logentry", "cluster/logstore", "cluster/members", "cluster/witness", "internal/decision", "internal/wire", "snapshot"},
 	"actors":                       {"internal/attribution", "internal/decision", "internal/evidence", "internal/learn", "internal/learn/types", "internal/optimization"},
 	// What a client may set of a model, and what learners make of it.
+	"internal/logsetting":  {"internal/catalogue", "internal/decision", "internal/decisionlog", "internal/scoring"},
 	"internal/modelconfig": {"internal/catalogue", "internal/decision", "internal/evidence", "internal/evolve", "internal/experiment", "internal/learn", "internal/learn/types"},
 	"internal/admission":   {"internal/decision"},
 	// What the state machine and the parts in folders of their own know of each other.
@@ -95,7 +96,7 @@ var may = map[string][]string{
 	"internal/machine": {
 		"actors", "cluster", "snapshot", "internal/admission", "internal/audit", "internal/catalogue", "internal/command", "internal/decision", "internal/decisionlog",
 		"internal/event", "internal/evidence", "internal/evolve", "internal/experiment", "internal/history", "internal/idempotency", "internal/labels", "internal/learn", "internal/learn/types",
-		"internal/erasure", "internal/modelconfig", "internal/monitor", "internal/offers", "internal/optimization", "internal/part", "internal/part/", "internal/pending", "internal/scoring", "internal/state", "internal/stored", "internal/wire",
+		"internal/erasure", "internal/logsetting", "internal/modelconfig", "internal/monitor", "internal/offers", "internal/optimization", "internal/part", "internal/part/", "internal/pending", "internal/scoring", "internal/state", "internal/stored", "internal/wire",
 	},
 	// The use cases. Each knows the core and the use cases that it builds on, never the engine,
 	// which puts them together.
@@ -118,7 +119,7 @@ var may = map[string][]string{
 		"internal/offers", "internal/scoring",
 	},
 	"internal/engine/notifications": {
-		"internal/audit", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/event", "internal/learn/external", "internal/machine",
+		"internal/audit", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/event", "internal/learn/external", "internal/logsetting", "internal/machine",
 		"internal/part/", "internal/wire",
 	},
 	"internal/engine/experiments": {
@@ -145,7 +146,7 @@ var may = map[string][]string{
 	},
 	"internal/pmml":    {"internal/decision", "internal/learn", "internal/learn/logistic", "internal/learn/scorecard"},
 	"internal/console": {}, // the web console calls the API from outside
-	"httpapi":          {"internal/certificate", "internal/console", "internal/engine", "internal/engine/", "internal/catalogue", "internal/decision", "internal/event", "internal/evidence", "internal/experiment", "internal/factorial", "internal/factorial/posterior", "internal/jsontext", "internal/learn", "internal/modelconfig", "internal/offers", "internal/optimization", "internal/scoring", "internal/part/", "internal/trace"},
+	"httpapi":          {"internal/certificate", "internal/logsetting", "internal/console", "internal/engine", "internal/engine/", "internal/catalogue", "internal/decision", "internal/event", "internal/evidence", "internal/experiment", "internal/factorial", "internal/factorial/posterior", "internal/jsontext", "internal/learn", "internal/modelconfig", "internal/offers", "internal/optimization", "internal/scoring", "internal/part/", "internal/trace"},
 	// What other programs import: the types of the API, which every package may use,
 	// and its client.
 	"api":     {},

@@ -14,7 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/engine/core"
-	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/logsetting"
 	"github.com/praetor-engine/praetor/internal/scoring"
 	"github.com/praetor-engine/praetor/internal/testenv"
 )
@@ -23,7 +23,7 @@ func quick(c *Config) { c.Decisions.Flush = time.Millisecond }
 
 func (n *node) log(of catalogue.DecisionLogOf, enabled bool, percent float64) {
 	n.t.Helper()
-	d := machine.DefaultDecisionLog()
+	d := logsetting.Default()
 	d.Enabled, d.SamplePct = enabled, percent
 	if _, _, err := n.Notifications.SetDecisionLog(n.ctx, n.w(), of, &d); err != nil {
 		n.t.Fatalf("SetDecisionLog() = %v", err)

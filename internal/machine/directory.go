@@ -12,6 +12,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/evidence"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/learn/types"
+	"github.com/praetor-engine/praetor/internal/logsetting"
 	"github.com/praetor-engine/praetor/internal/modelconfig"
 	"github.com/praetor-engine/praetor/internal/monitor"
 	"github.com/praetor-engine/praetor/internal/part"
@@ -35,8 +36,8 @@ type Directory struct {
 
 	experiments   atomic.Pointer[experiments]
 	optimizations atomic.Pointer[map[string]*Optimization]
-	decisionLogs  atomic.Pointer[decisionLogs] // nil: nothing is logged
-	events        sync.Map                     // of event.View, by tenant
+	decisionLogs  atomic.Pointer[logsetting.Table] // nil: nothing is logged
+	events        sync.Map                         // of event.View, by tenant
 	parts         atomic.Pointer[[]part.Part]
 }
 
@@ -327,6 +328,6 @@ func (mr *Model) Scorable() (scoring.Model, error) {
 	}
 	return scoring.Model{
 		Model: m, TenantID: mr.TenantID, Ordinal: mr.Ordinal, View: p.View, Spec: p.Spec, Evidence: p.Evidence,
-		Track: mr.track, Log: mr.directory.logged(rec), Window: mr.directory.silent.Window(mr.ID, p.Spec),
+		Track: mr.track, Log: mr.directory.decisionLogs.Load().Decisions(rec), Window: mr.directory.silent.Window(mr.ID, p.Spec),
 	}, nil
 }

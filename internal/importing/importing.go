@@ -3,17 +3,13 @@
 package importing
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"strings"
 
 	"github.com/praetor-engine/praetor/api"
@@ -46,8 +42,8 @@ type Import struct {
 	Within func(context.Context) (context.Context, context.CancelFunc) // limits the time of a call
 }
 
-// Send records an outcome for each line. One without an idempotency key gets one of the import and
-// its line, so that a second run counts nothing twice.
+// Send records the outcomes of a file. One without an idempotency key gets one of the import and
+// its place, so that a second run counts nothing twice.
 func (c Import) Send(ctx context.Context, in io.Reader) (Summary, error) {
 	sum := Summary{ImportID: c.ID, Errors: []string{}}
 	if err := c.checkRepeatable(ctx); err != nil {
@@ -56,6 +52,8 @@ func (c Import) Send(ctx context.Context, in io.Reader) (Summary, error) {
 	switch err := c.send(ctx, in, &sum); {
 	case err == nil, errors.Is(err, errNotRepeatable):
 		return sum, err
+	case errors.Is(err, errUnreadable):
+		return sum, fmt.Errorf("after %d outcomes: %w", sum.Recorded+sum.Duplicates, err)
 	case errors.Is(err, errNameTaken):
 		return sum, fmt.Errorf("import %s: %w", c.ID, err)
 	default:
@@ -86,10 +84,12 @@ var errNameTaken = errors.New("another file was imported under this name, so not
 func (c Import) send(ctx context.Context, in io.Reader, sum *Summary) error {
 	name := sha256.Sum256([]byte(c.ID)) // a bound on the length
 	prefix := "import:" + hex.EncodeToString(name[:8]) + ":"
-	lines := bufio.NewScanner(in)
-	lines.Buffer(nil, 1<<20)
+	file, err := newPieces(in)
+	if err != nil {
+		return err
+	}
 	var batch []api.Outcome
-	var numbers []int
+	var places []place
 	first, size := true, 0
 	flush := func() error {
 		if len(batch) == 0 {
@@ -100,39 +100,34 @@ func (c Import) send(ctx context.Context, in io.Reader, sum *Summary) error {
 				return err
 			}
 		}
-		err := c.record(ctx, batch, numbers, first && strings.HasPrefix(batch[0].IdempotencyKey, prefix), sum)
-		batch, numbers, first, size = batch[:0], numbers[:0], false, 0
+		err := c.record(ctx, batch, places, first && strings.HasPrefix(batch[0].IdempotencyKey, prefix), sum)
+		batch, places, first, size = batch[:0], places[:0], false, 0
 		return err
 	}
-	for number := 1; lines.Scan(); number++ {
-		line := bytes.TrimSpace(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff"))) // Windows begins files with a byte order mark
-		if len(line) == 0 {
-			continue
-		}
-		o := api.Outcome{}
-		decoder := json.NewDecoder(bytes.NewReader(line))
-		decoder.DisallowUnknownFields()
-		if err := decoder.Decode(&o); err != nil {
-			sum.refuse(number, err.Error())
+	for file.Scan() {
+		line := file.Bytes()
+		o, err := decode(line)
+		if err != nil {
+			sum.refuse(file.at, err.Error())
 			continue
 		}
 		o.ImportID = c.ID
 		if o.IdempotencyKey == "" {
-			o.IdempotencyKey = prefix + strconv.Itoa(number)
+			o.IdempotencyKey = prefix + file.at.key()
 		}
 		if size+len(line) > importBytes {
 			if err := flush(); err != nil {
 				return err
 			}
 		}
-		batch, numbers, size = append(batch, o), append(numbers, number), size+len(line)
+		batch, places, size = append(batch, o), append(places, file.at), size+len(line)
 		if first || len(batch) == importBatch {
 			if err := flush(); err != nil {
 				return err
 			}
 		}
 	}
-	if err := lines.Err(); err != nil {
+	if err := file.Err(); err != nil {
 		return err
 	}
 	return flush()
@@ -140,7 +135,7 @@ func (c Import) send(ctx context.Context, in io.Reader, sum *Summary) error {
 
 // record sends the outcomes of these lines; in halves, if the engine finds the body too large.
 // probe: a key that was used for another outcome shows that the import's name is taken.
-func (c Import) record(ctx context.Context, batch []api.Outcome, lines []int, probe bool, sum *Summary) error {
+func (c Import) record(ctx context.Context, batch []api.Outcome, lines []place, probe bool, sum *Summary) error {
 	call, cancel := c.Within(ctx)
 	defer cancel()
 	done, err := c.Engine.RespondBulk(call, batch)
@@ -164,8 +159,8 @@ func (c Import) record(ctx context.Context, batch []api.Outcome, lines []int, pr
 	return nil
 }
 
-func (s *Summary) refuse(line int, message string) {
+func (s *Summary) refuse(at place, message string) {
 	if s.Failed++; len(s.Errors) < maxShownErrors {
-		s.Errors = append(s.Errors, fmt.Sprintf("line %d: %s", line, message))
+		s.Errors = append(s.Errors, fmt.Sprintf("%s: %s", at, message))
 	}
 }

@@ -32,7 +32,7 @@ type Options struct {
 }
 
 // Column is one feature column. It is numeric when every cell that is not empty
-// is a finite decimal number.
+// is a finite decimal number or a word for a missing one, such as NA.
 type Column struct {
 	Name    string
 	Numeric bool
@@ -70,7 +70,7 @@ func Open(path string, opts Options) (*Table, error) {
 }
 
 func badFile(path string, err error) error {
-	return &decision.Error{Kind: decision.KindBadRequest, Op: "dataset.Open", Msg: path + ": " + err.Error(), Err: err}
+	return &decision.Error{Kind: decision.KindBadRequest, Op: "dataset.Open", Msg: path, Err: err}
 }
 
 // Read reads a table: a header line, then one line for every row, fields quoted
@@ -183,6 +183,9 @@ func readCells(lines *csv.Reader, label int, features []int, opts Options) (cell
 		}
 		if value == opts.Positive {
 			positives++
+		} else if strings.EqualFold(strings.TrimSpace(value), opts.Positive) {
+			line, _ := lines.FieldPos(label)
+			return nil, nil, fmt.Errorf("line %d: the label %q is %q, but the positive value is %q; use one spelling", line, opts.Label, value, opts.Positive)
 		} else if other == "" {
 			other = strings.Clone(value)
 		}
@@ -218,7 +221,7 @@ func build(header []string, features []int, cells [][]string, labels []bool) *Ta
 		start := len(fields)
 		for _, k := range order {
 			f := decision.Field{Name: t.Columns[k].Name, Kind: decision.Text, Text: cells[k][i]}
-			if f.Text == "" {
+			if f.Text == "" || t.Columns[k].Numeric && noNumber(f.Text) {
 				continue
 			}
 			if t.Columns[k].Numeric {
@@ -232,12 +235,12 @@ func build(header []string, features []int, cells [][]string, labels []bool) *Ta
 	return t
 }
 
-// numeric reports whether every cell that is not empty is a number, and there
-// is one.
+// numeric reports whether every cell is a number or a missing one, and there
+// is a number.
 func numeric(cells []string) bool {
 	found := false
 	for _, c := range cells {
-		if c == "" {
+		if noNumber(c) {
 			continue
 		}
 		if _, ok := parseNumber(c); !ok {
@@ -246,6 +249,15 @@ func numeric(cells []string) bool {
 		found = true
 	}
 	return found
+}
+
+// noNumber reports whether a cell is a missing number, as R, pandas, spreadsheets and databases write it.
+func noNumber(cell string) bool {
+	switch cell {
+	case "", "NA", "N/A", "n/a", "#N/A", "NaN", "nan", "NULL", "null", "None", `\N`:
+		return true
+	}
+	return false
 }
 
 func parseNumber(s string) (float64, bool) {

@@ -171,3 +171,21 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestFilesAsPeopleHaveThem(t *testing.T) {
+	opts := Options{Label: "y", Positive: "yes"}
+	table, err := Read(strings.NewReader("age,region,y\n38,EU,yes\nNA,NA,no\n"), opts)
+	if err != nil || !table.Columns[0].Numeric || len(table.Rows[1]) != 1 || table.Rows[1][0].Text != "NA" {
+		t.Errorf("got %+v, %v, want NA as a missing age and as a region", table, err)
+	}
+	if _, err := Read(strings.NewReader("age,y\n38,yes\n40,Yes\n"), opts); err == nil || !strings.Contains(err.Error(), `line 3: the label "y" is "Yes"`) {
+		t.Errorf("got %v, want a refusal of the other spelling", err)
+	}
+	path := filepath.Join(t.TempDir(), "empty.csv")
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open(path, opts); strings.Count(err.Error(), "an empty file") != 1 {
+		t.Errorf("got %v, want the cause once", err)
+	}
+}

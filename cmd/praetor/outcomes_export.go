@@ -14,7 +14,7 @@ import (
 
 type outcomesExport struct {
 	connection `embed:""`
-	File       string `arg:"" type:"path" help:"The file to write: Parquet where its name ends in .parquet, else one outcome on each line."`
+	File       string `arg:"" type:"path" help:"The file to write: Parquet where its name ends in .parquet, else one JSON object on each line."`
 }
 
 // Run writes the history as it is at the beginning, the newest outcome first.
@@ -24,6 +24,9 @@ func (c *outcomesExport) Run(ctx context.Context, env *environment) error {
 		return err
 	}
 	defer engine.Close()
+	if strings.HasSuffix(strings.ToLower(c.File), ".csv") {
+		fmt.Fprintf(env.err, "warning: %s gets lines of JSON, not CSV; for a table, use a name that ends in .parquet\n", c.File)
+	}
 	var n int
 	err = replaceFile(c.File, func(w io.Writer) (err error) {
 		out := historyfile.NewWriter(w, strings.HasSuffix(c.File, ".parquet"))

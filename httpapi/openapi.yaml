@@ -5836,7 +5836,7 @@ components:
         propensity: {type: number, format: double, description: "the rate of positives, shrunk to the overall rate by 10 rows of it"}
         share: {type: number, format: double, description: of the training rows}
         recent: {type: integer, format: int64, description: rows of the last day}
-        recentShare: {type: number, format: double}
+        recentShare: {type: [number, "null"], format: double, description: "of the rows of the last day; null: there are none"}
     PredictorFigures:
       type: object
       required: [field, kind, auc, samples, missingRate, psi, bins]

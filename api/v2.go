@@ -143,6 +143,7 @@ type OptimizationResults struct {
 	Late           *LateRewards       `json:"late_rewards,omitempty"`  // nil: none
 	Early          *EarlyRewards      `json:"early_rewards,omitempty"` // nil: none
 	Winner         *Winner            `json:"winner,omitempty"`        // nil until trained
+	Reading        *WarehouseReading  `json:"reading,omitempty"`       // of the last training, if it read a warehouse
 }
 
 // LateRewards came after the conversion window of their visitors' last exposures, and count for nothing.
@@ -272,9 +273,10 @@ type Interval struct {
 
 // TrainedModel is what a training did.
 type TrainedModel struct {
-	ModelID         string          `json:"model_id"`
-	Status          string          `json:"status"`
-	InSampleMetrics InSampleMetrics `json:"in_sample_metrics"`
+	ModelID         string            `json:"model_id"`
+	Status          string            `json:"status"`
+	InSampleMetrics InSampleMetrics   `json:"in_sample_metrics"`
+	Reading         *WarehouseReading `json:"reading,omitempty"` // nil: no warehouse was read
 }
 
 // OptimizationModelState is what a model learned.

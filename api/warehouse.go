@@ -24,14 +24,45 @@ type NewWarehouseConnection struct {
 
 // ConnectionTest is the result of testing a connection.
 type ConnectionTest struct {
-	ConnectionID string `json:"connection_id"`
-	OK           bool   `json:"ok"`
-	Error        *struct {
-		Code    string `json:"code"`
-		Reason  string `json:"reason"`
-		Message string `json:"message"`
-	} `json:"error"`
-	DurationMS int64 `json:"duration_ms"`
+	ConnectionID string           `json:"connection_id"`
+	OK           bool             `json:"ok"`
+	Error        *ConnectionError `json:"error"`
+	DurationMS   int64            `json:"duration_ms"`
+	// Optimizations are the live ones, where the test was asked to read the rows.
+	Optimizations []OptimizationTest `json:"optimizations,omitempty"`
+}
+
+// ConnectionError says why a warehouse cannot be read.
+type ConnectionError struct {
+	Code    string `json:"code"`
+	Reason  string `json:"reason"`
+	Message string `json:"message"`
+}
+
+// OptimizationTest is what a training of an optimization would read, or why it would fail.
+type OptimizationTest struct {
+	ID      string            `json:"id"`
+	Name    string            `json:"name"`
+	Reading *WarehouseReading `json:"reading,omitempty"`
+	Error   *ConnectionError  `json:"error,omitempty"`
+}
+
+// WarehouseReading says what became of the rows of a warehouse. The counts from Credited to
+// OutOfTime add up to RewardRows.
+type WarehouseReading struct {
+	ExposureRows uint64 `json:"exposure_rows"`
+	Exposures    uint64 `json:"exposures"` // that count
+	RewardRows   uint64 `json:"reward_rows"`
+
+	Credited       uint64 `json:"credited"`
+	NoExposure     uint64 `json:"no_exposure"`     // the visitor has none
+	BeforeExposure uint64 `json:"before_exposure"` // before the visitor's first
+	AfterWindow    uint64 `json:"after_window"`
+	Duplicates     uint64 `json:"duplicates"`
+	Other          uint64 `json:"other"`       // of another reward or optimization
+	OutOfTime      uint64 `json:"out_of_time"` // too old, or in the future
+
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // WarehouseMetric is a query that gives events.

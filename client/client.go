@@ -202,6 +202,9 @@ func DryRun() Option { return with("dryRun", "true") }
 // ByDay adds the figures of each day to the results of an experiment or an optimization.
 func ByDay() Option { return with("by", "day") }
 
+// ReadRows has the test of a warehouse connection read the rows, as trainings would.
+func ReadRows() Option { return with("read", "true") }
+
 func with(name, value string) Option {
 	return func(c *call) {
 		if c.query == nil {

@@ -4097,6 +4097,7 @@ paths:
         Reaches for it from the node that answers, and looks at the columns of every metric or of both files. 200 also where that fails: `ok` says so, and `error` why.
       parameters:
         - {$ref: "#/components/parameters/ConnectionID"}
+        - {name: read, in: query, description: "also read the rows for each live optimization, as a training would, for 15 s at most", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
         - {$ref: "#/components/parameters/MinIndex"}
@@ -5144,6 +5145,7 @@ components:
         immature_exposures: {type: integer, format: int64, description: younger than the conversion window}
         late_rewards: {$ref: "#/components/schemas/V2LateRewards"}
         early_rewards: {$ref: "#/components/schemas/V2EarlyRewards"}
+        reading: {$ref: "#/components/schemas/V2Reading"}
         winner: {$ref: "#/components/schemas/V2Winner"}
         days:
           type: array
@@ -5160,7 +5162,7 @@ components:
         warning: {type: boolean, description: "they are at least 20, and one for every five rewards in time: they could change the results"}
     V2EarlyRewards:
       type: object
-      description: "remembered rewards whose time is before their visitors' first exposures, and that count for nothing; absent: none, or the observations come from a warehouse"
+      description: "remembered rewards whose time is before their visitors' first exposures, and that count for nothing; of a warehouse, those of the last training; absent: none"
       required: [count, warning]
       properties:
         count: {type: integer, format: int64, description: "of boolean rewards one for a visitor, and none if its first exposure has another"}
@@ -5399,7 +5401,36 @@ components:
         ok: {type: boolean}
         error: {oneOf: [{$ref: "#/components/schemas/V2ConnectionError"}, {type: "null"}]}
         duration_ms: {type: integer, format: int64}
+        optimizations:
+          type: array
+          description: "with `read`: the live optimizations, the newest first. Their errors and warnings do not change `ok`"
+          items: {$ref: "#/components/schemas/V2OptimizationTest"}
         meta: {$ref: "#/components/schemas/V2Meta"}
+    V2OptimizationTest:
+      type: object
+      description: what a training would read, or why it would fail
+      required: [id, name]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        reading: {$ref: "#/components/schemas/V2Reading"}
+        error: {$ref: "#/components/schemas/V2ConnectionError"}
+    V2Reading:
+      type: object
+      description: "what became of the rows of a warehouse; the counts from `credited` to `out_of_time` add up to `reward_rows`; absent: no warehouse was read"
+      required: [exposure_rows, exposures, reward_rows, credited, no_exposure, before_exposure, after_window, duplicates, other, out_of_time]
+      properties:
+        exposure_rows: {type: integer, format: int64, description: "rows of exposures that were read"}
+        exposures: {type: integer, format: int64, description: "those that count; the rest are duplicates, of another optimization, too old or in the future"}
+        reward_rows: {type: integer, format: int64, description: "rows of rewards that were read"}
+        credited: {type: integer, format: int64, description: "rewards that are credited to an exposure"}
+        no_exposure: {type: integer, format: int64, description: "rewards of visitors without an exposure"}
+        before_exposure: {type: integer, format: int64, description: "rewards before their visitors' first exposures"}
+        after_window: {type: integer, format: int64, description: "rewards after the conversion window"}
+        duplicates: {type: integer, format: int64, description: "rewards with the idempotency key of an earlier one"}
+        other: {type: integer, format: int64, description: "rows of another reward or optimization"}
+        out_of_time: {type: integer, format: int64, description: "rewards that are too old or in the future"}
+        warnings: {type: array, items: {type: string}, description: "what seems to be misread, and what to do; absent: nothing"}
     V2NewWarehouseMetric:
       type: object
       required: [name, sql, column_mapping]
@@ -5502,6 +5533,7 @@ components:
         model_id: {type: string}
         status: {type: string, enum: [trained]}
         in_sample_metrics: {$ref: "#/components/schemas/V2Metrics"}
+        reading: {$ref: "#/components/schemas/V2Reading"}
         meta: {$ref: "#/components/schemas/V2Meta"}
     UpgradeRequest:
       type: object

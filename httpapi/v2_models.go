@@ -115,7 +115,9 @@ func (s *Server) trainOptimizationModel(rq *request) error {
 		return err
 	}
 	rq.wrote(receipt)
-	return rq.replyV2(fasthttp.StatusOK, api.TrainedModel{ModelID: m.ID, Status: string(m.Status), InSampleMetrics: inSample(m.Summary)})
+	return rq.replyV2(fasthttp.StatusOK, api.TrainedModel{
+		ModelID: m.ID, Status: string(m.Status), InSampleMetrics: inSample(m.Summary), Reading: (*api.WarehouseReading)(m.Summary.Reading),
+	})
 }
 
 func (s *Server) deleteOptimizationModel(rq *request) error {

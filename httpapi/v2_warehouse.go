@@ -5,6 +5,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/warehouses"
@@ -85,28 +86,29 @@ func (s *Server) deleteConnection(rq *request) error {
 	return rq.repliedV2(fasthttp.StatusOK, deletedAnswer{rq.about, "deleted"}, receipt, err)
 }
 
-// testProblem is why a connection cannot be read.
-type testProblem struct {
-	Code    string `json:"code"`
-	Reason  string `json:"reason"`
-	Message string `json:"message"`
+// connectionError is why a test failed; nil if it did not.
+func connectionError(problem error) *api.ConnectionError {
+	if problem == nil {
+		return nil
+	}
+	e := asError(problem)
+	return &api.ConnectionError{Code: codeV2(e.Kind), Reason: e.Reason, Message: messageV2(e)}
 }
 
-// testConnection answers 200 also where the connection does not work: the test did.
 func (s *Server) testConnection(rq *request) error {
-	tested, err := s.engine.Warehouses.TestConnection(rq.ctx, rq.tenant(), rq.param())
+	read, err := rq.queryChoice("read", []string{"true", "false"})
 	if err != nil {
 		return err
 	}
-	answer := struct {
-		ConnectionID string       `json:"connection_id"`
-		OK           bool         `json:"ok"`
-		Error        *testProblem `json:"error"`
-		DurationMS   int64        `json:"duration_ms"`
-	}{rq.about, tested.Problem == nil, nil, tested.Duration.Milliseconds()}
-	if tested.Problem != nil {
-		e := asError(tested.Problem)
-		answer.Error = &testProblem{codeV2(e.Kind), e.Reason, messageV2(e)}
+	tested, err := s.engine.Warehouses.TestConnection(rq.ctx, rq.tenant(), rq.param(), read == "true")
+	if err != nil {
+		return err
+	}
+	answer := api.ConnectionTest{ConnectionID: rq.about, OK: tested.Problem == nil, Error: connectionError(tested.Problem), DurationMS: tested.Duration.Milliseconds()}
+	for _, r := range tested.Readings {
+		answer.Optimizations = append(answer.Optimizations, api.OptimizationTest{
+			ID: r.ID, Name: r.Name, Reading: (*api.WarehouseReading)(r.Reading), Error: connectionError(r.Problem),
+		})
 	}
 	return rq.replyV2(fasthttp.StatusOK, answer)
 }

@@ -183,6 +183,7 @@ func (c *optimizationsTrain) Run(ctx limited, env *environment, engine *client.C
 	m := t.InSampleMetrics
 	fmt.Fprintf(env.out, "model %s is %s: historic reward %.4f, expected %.4f (%.4f–%.4f)\n",
 		t.ModelID, t.Status, m.HistoricReward, m.ExpectedReward.Mean, m.ExpectedReward.Lower, m.ExpectedReward.Upper)
+	printReading(env.out, t.Reading)
 	return nil
 }
 
@@ -277,6 +278,7 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 			fmt.Fprintln(w, "             A CLOCK SEEMS WRONG: check the timestamps of rewards and exposures, or send none")
 		}
 	}
+	printReading(w, r.Reading)
 	if r.Immature > 0 {
 		fmt.Fprintf(w, "immature     %d exposures: younger than the conversion window; rates allow for the rewards that are still to come\n", r.Immature)
 	}

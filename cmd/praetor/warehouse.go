@@ -17,7 +17,7 @@ import (
 type warehouseCommands struct {
 	Show       warehouseShow       `cmd:"" help:"Show the connection and its metrics."`
 	Connect    warehouseConnect    `cmd:"" help:"Have optimizations learn from a database or from files."`
-	Test       warehouseTest       `cmd:"" help:"Try the connection, from the node that answers."`
+	Test       warehouseTest       `cmd:"" help:"Try the connection, and say what trainings would read."`
 	Disconnect warehouseDisconnect `cmd:"" help:"Have optimizations learn from the engine's own store again."`
 	Metrics    warehouseMetrics    `cmd:"" help:"Define the queries that give exposures and rewards."`
 }
@@ -100,7 +100,7 @@ func (c *warehouseConnect) Run(ctx context.Context, env *environment) error {
 
 // try tries a connection; that it does not work is an error.
 func (t *target) try(ctx context.Context, env *environment, engine *client.Client, id string) error {
-	tested, err := engine.Warehouse.TestConnection(ctx, id)
+	tested, err := engine.Warehouse.TestConnection(ctx, id, client.ReadRows())
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,41 @@ func (t *target) try(ctx context.Context, env *environment, engine *client.Clien
 		failed := fmt.Errorf("the connection does not work: %s (%s)", tested.Error.Message, cmp.Or(tested.Error.Reason, tested.Error.Code))
 		return errors.Join(failed, t.print(env, tested, ""))
 	}
-	return t.print(env, tested, "it works, in %s\n", time.Duration(tested.DurationMS)*time.Millisecond)
+	verdict := "it works"
+	var details bytes.Buffer
+	for _, o := range tested.Optimizations {
+		fmt.Fprintf(&details, "\n%s (%s)\n", o.Name, o.ID)
+		if o.Error != nil {
+			fmt.Fprintf(&details, "NOT READ     %s\n", o.Error.Message)
+		}
+		printReading(&details, o.Reading)
+		if o.Reading == nil || len(o.Reading.Warnings) > 0 {
+			verdict = "it connects, but SEE BELOW"
+		}
+	}
+	return t.print(env, tested, "%s, in %s\n%s", verdict, time.Duration(tested.DurationMS)*time.Millisecond, &details)
+}
+
+// printReading says what became of the rows of a warehouse, if one was read.
+func printReading(w io.Writer, r *api.WarehouseReading) {
+	if r == nil {
+		return
+	}
+	fmt.Fprintf(w, "read         %d of %d exposures and %d of %d rewards count\n", r.Exposures, r.ExposureRows, r.Credited, r.RewardRows)
+	for _, left := range []struct {
+		n   uint64
+		why string
+	}{
+		{r.NoExposure, "of visitors without an exposure"}, {r.BeforeExposure, "before their visitors' first exposures"}, {r.AfterWindow, "after the conversion window"},
+		{r.Duplicates, "that are duplicates"}, {r.Other, "of another name or optimization"}, {r.OutOfTime, "that are too old or in the future"},
+	} {
+		if left.n > 0 {
+			fmt.Fprintf(w, "left out     %d rewards %s\n", left.n, left.why)
+		}
+	}
+	for _, warning := range r.Warnings {
+		fmt.Fprintf(w, "WARNING      %s\n", warning)
+	}
 }
 
 type warehouseTest struct {

@@ -105,7 +105,7 @@ var may = map[string][]string{
 	"internal/engine/cells":      {"internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/machine", "internal/pending", "internal/state", "internal/wire"},
 	"internal/engine/jobs":       {"internal/catalogue", "internal/decision", "internal/engine/core", "internal/idempotency", "internal/learn"},
 	"internal/engine/lakes":      {"internal/catalogue", "internal/command", "internal/decision", "internal/decisionlog", "internal/engine/core", "internal/lakefile", "internal/objectstore", "internal/part", "internal/part/lake"},
-	"internal/engine/warehouses": {"internal/attribution", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/machine", "internal/warehouse", "internal/warehouse/"},
+	"internal/engine/warehouses": {"internal/attribution", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/machine", "internal/optimization", "internal/warehouse", "internal/warehouse/"},
 	"internal/engine/registry": {
 		"internal/jsontext", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/evidence", "internal/learn", "internal/learn/boosted", "internal/learn/types",
 		"internal/machine", "internal/modelconfig", "internal/pmml",

@@ -25,18 +25,22 @@ func Batch(rules Rules, periods Periods, now int64, exposures Stream[Exposure], 
 	if err := r.next(); err != nil {
 		return nil, err
 	}
-	for !e.done {
-		for !r.done && r.visitor < e.visitor { // rewards of who was shown nothing
-			if err := r.next(); err != nil {
-				return nil, err
+	for !e.done || !r.done {
+		var err error
+		switch {
+		case e.done || !r.done && r.visitor < e.visitor:
+			t.Reading.NoExposure += uint64(len(r.events))
+			err = r.next()
+		case r.done || r.visitor > e.visitor:
+			w.count(t, e.events, nil)
+			err = e.next()
+		default:
+			w.count(t, e.events, r.events)
+			if err = e.next(); err == nil {
+				err = r.next()
 			}
 		}
-		var gains []Reward
-		if !r.done && r.visitor == e.visitor {
-			gains = r.events
-		}
-		w.count(t, e.events, gains)
-		if err := e.next(); err != nil {
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -103,7 +107,9 @@ type workspace struct {
 // count counts one visitor.
 func (w *workspace) count(t *Table, exposures []Exposure, rewards []Reward) {
 	exposures = unique(w, exposures, func(e *Exposure) uint64 { return e.Key })
+	all := len(rewards)
 	rewards = unique(w, rewards, func(r *Reward) uint64 { return r.Key })
+	t.Reading.Duplicates += uint64(all - len(rewards))
 	slices.SortFunc(exposures, func(a, b Exposure) int { return a.compare(&b) })
 	slices.SortFunc(rewards, func(a, b Reward) int { return a.compare(&b) })
 	w.credit(t, exposures, rewards)
@@ -132,9 +138,18 @@ func (w *workspace) credit(t *Table, exposures []Exposure, rewards []Reward) {
 		for first < after && at-exposures[first].At > rules.Window {
 			first++
 		}
-		if first == after {
+		if AtMidnight(at) && after < len(exposures) && exposures[after].At < at+dayMillis {
+			t.Unordered++
+		}
+		if after == 0 {
+			t.Reading.BeforeExposure++
 			continue
 		}
+		if first == after {
+			t.Reading.AfterWindow++
+			continue
+		}
+		t.Reading.Credited++
 		to := after - 1
 		if rules.First {
 			to = first

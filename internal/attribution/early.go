@@ -5,9 +5,9 @@ import "math/bits"
 // Early counts the remembered rewards that are before their visitors' first exposures, and so are
 // credited to nothing. Either the visitor converted first, or a clock is wrong.
 type Early struct {
-	Count uint64
+	Count uint64 `json:"count"`
 	// Many is true if they crowd before their exposures, as a wrong clock makes them.
-	Many bool
+	Many bool `json:"many"`
 }
 
 // leads counts early rewards by how early they are: those at i by less than 2^i milliseconds.

@@ -52,6 +52,10 @@ func (c *counts) negated() counts { return counts{-c.n, c.sum.negated(), c.squar
 type Table struct {
 	// OwnHoldout is true if the source itself said who was held out, at any share. It is not stored.
 	OwnHoldout bool
+	// Reading is of a table of Batch, and so is Unordered: the rewards at midnight whose visitor has
+	// an exposure later on that day. They are no part of the binary form.
+	Reading   Reading
+	Unordered uint64
 
 	rules    Rules
 	cells    map[place]*counts

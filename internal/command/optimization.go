@@ -21,6 +21,9 @@ const LevelEraseVisitor = 11
 // LevelWinner is the level from which the training of a mab stores its winner.
 const LevelWinner = 13
 
+// LevelReading is the level from which a training stores what it read from a warehouse.
+const LevelReading = 13
+
 // LevelTrim is the level from which a visitor's oldest events make room for its new ones.
 const LevelTrim = 13
 

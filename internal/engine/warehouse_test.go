@@ -113,8 +113,11 @@ func TestConnectionsAndMetrics(t *testing.T) {
 	n.metric(again)
 
 	for what, read := range map[string]func(tenant string) error{
-		"Connection":      func(tenant string) error { _, err := n.Warehouses.Connection(tenant, c.ID); return err },
-		"TestConnection":  func(tenant string) error { _, err := n.Warehouses.TestConnection(n.ctx, tenant, c.ID); return err },
+		"Connection": func(tenant string) error { _, err := n.Warehouses.Connection(tenant, c.ID); return err },
+		"TestConnection": func(tenant string) error {
+			_, err := n.Warehouses.TestConnection(n.ctx, tenant, c.ID, false)
+			return err
+		},
 		"WarehouseMetric": func(tenant string) error { _, err := n.Warehouses.Metric(tenant, m.ID); return err },
 	} {
 		if err := read("t1"); err != nil {
@@ -323,7 +326,7 @@ func TestCredentialsInACluster(t *testing.T) {
 	}
 	_, _, err := nodes[2].Warehouses.Source("t1")
 	wantError(t, "a node without the key", err, decision.KindUnavailable, "")
-	if tested, err := nodes[2].Warehouses.TestConnection(nodes[2].ctx, "t1", c.ID); err != nil || decision.KindOf(tested.Problem) != decision.KindUnavailable {
+	if tested, err := nodes[2].Warehouses.TestConnection(nodes[2].ctx, "t1", c.ID, false); err != nil || decision.KindOf(tested.Problem) != decision.KindUnavailable {
 		t.Errorf("TestConnection() = %+v, %v, want that it is unavailable", tested, err)
 	}
 	if err := nodes[2].Ready(); err != nil {
@@ -439,7 +442,7 @@ func TestTrainingsAgree(t *testing.T) {
 	}
 	same := func(what string, c catalogue.Connection) {
 		t.Helper()
-		if tested, err := n.Warehouses.TestConnection(n.ctx, "t1", c.ID); err != nil || tested.Problem != nil {
+		if tested, err := n.Warehouses.TestConnection(n.ctx, "t1", c.ID, false); err != nil || tested.Problem != nil {
 			t.Fatalf("%s: TestConnection() = %+v, %v", what, tested, err)
 		}
 		if source, ok, err := n.Warehouses.Source("t1"); err != nil {

@@ -102,6 +102,9 @@ type Summary struct {
 	Source        string             `json:"source,omitempty"` // of the observations; empty: the engine's own store
 	// Stratified is the lift where the source is elsewhere and there are periods: Arms pool them.
 	Stratified *factorial.Lift `json:"stratified,omitempty" since:"8"`
+	// Reading and Early are of a source that is elsewhere.
+	Reading *attribution.Reading `json:"reading,omitempty" since:"13"`
+	Early   *attribution.Early   `json:"early,omitempty" since:"13"`
 }
 
 // Registry has the optimizations of all tenants and their models. Its methods that

@@ -14,6 +14,8 @@ type Cell struct {
 	Int   int64   // of Int; of Time in Unix milliseconds
 	Float float64 // of Float
 	Text  []byte  // of Text; valid until the next row
+	// Rounded is true of a number that is too large for its type to have every digit.
+	Rounded bool
 }
 
 // CellType says what a cell holds.
@@ -66,6 +68,9 @@ func (c *Cell) appendText(b []byte) []byte {
 	}
 	return b
 }
+
+// rounded reports whether a whole number may have lost digits.
+func (c *Cell) rounded() bool { return c.Rounded || c.Type == Float && math.Abs(c.Float) >= 1<<53 }
 
 // boolean returns the value as true or false.
 func (c *Cell) boolean() (v, ok bool) {

@@ -1,7 +1,9 @@
 package warehouse
 
 import (
+	"bytes"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/praetor-engine/praetor/internal/attribution"
@@ -19,6 +21,9 @@ type Rows[E any] interface {
 
 // common reads what exposures and rewards have both.
 type common struct {
+	tally
+	what                                   string // the file or metric
+	mapping                                *Mapping
 	request                                *Request
 	columns                                []string
 	wanted                                 []bool
@@ -27,13 +32,13 @@ type common struct {
 	text                                   []byte
 }
 
-func (b *binder) common(r *Request, m *Mapping) common {
+func (b *binder) common(r *Request, m *Mapping, what string) common {
 	unit := m.TimestampUnit
 	if unit == "" {
 		unit = Milliseconds
 	}
 	return common{
-		request: r, columns: b.columns, wanted: b.wanted, nanos: unitNanos[unit],
+		what: what, mapping: m, request: r, columns: b.columns, wanted: b.wanted, nanos: unitNanos[unit],
 		visitor: b.at("anonymous_id", m.AnonymousID), at: b.at("timestamp", m.Timestamp),
 		optimization: b.at("optimization_id", m.OptimizationID), idempotency: b.at("idempotency_key", m.IdempotencyKey),
 	}
@@ -61,13 +66,41 @@ func (c *common) id(row []Cell) ([]byte, error) {
 	return visitor, nil
 }
 
-// time returns when the event was; counts is false outside of the request's time.
+// time returns when the event was; counts is false outside of the request's time. It tallies the row.
 func (c *common) time(row []Cell) (at int64, counts bool, err error) {
 	at, ok := row[c.at].millis(c.nanos)
 	if !ok {
 		return 0, false, wrong(c.columns[c.at], "must be a time from 1970 to 9999, got %s", &row[c.at])
 	}
-	return at, at >= c.request.Start && at <= c.request.Now, nil
+	switch r := c.request; {
+	case at > r.Now:
+		c.future++
+	case at < r.Start:
+		if c.old++; at*1000 >= r.Start && at <= r.Now/100 {
+			c.seconds++
+		}
+	default:
+		c.taken++
+		if attribution.AtMidnight(at) {
+			c.dates++
+		}
+		if row[c.visitor].rounded() {
+			c.rounded++
+		}
+		return at, true, nil
+	}
+	return at, false, nil
+}
+
+// foreign reports whether a cell names another reward or optimization, and counts the row then.
+func (c *common) foreign(cell *Cell, name string) bool {
+	if cell.is(name) {
+		return false
+	}
+	if c.other++; cell.Type == Text && strings.EqualFold(string(bytes.TrimSpace(cell.Text)), name) {
+		c.misspelled++
+	}
+	return true
 }
 
 func (c *common) key(row []Cell) uint64 {
@@ -90,17 +123,18 @@ type exposures struct {
 
 // factorColumn is where a factor's level is.
 type factorColumn struct {
-	factor *factorial.Factor
-	index  int // of the factor
-	column int
-	levels map[string]int
+	factor  *factorial.Factor
+	index   int // of the factor
+	column  int
+	levels  map[string]int
+	unknown uint64 // rows with a value that is no level
 }
 
 // NewExposures returns what makes exposures of rows with the columns. Its error
 // names the columns that are not there; what is what they are of.
 func NewExposures(r *Request, m *Mapping, what string, columns []string) (Rows[attribution.Exposure], error) {
 	b := newBinder(columns)
-	x := &exposures{common: b.common(r, m), holdout: b.at("is_holdout", m.IsHoldout), number: b.at("variant_number", m.VariantNumber)}
+	x := &exposures{common: b.common(r, m, what), holdout: b.at("is_holdout", m.IsHoldout), number: b.at("variant_number", m.VariantNumber)}
 	for f := range r.Space.Design {
 		if m.VariantNumber != "" {
 			break
@@ -162,7 +196,8 @@ func (f *factorColumn) level(c *Cell) (level int, ok bool) {
 // variant would be another. One that a context factor does not have is unknown, as
 // it is when a visitor brings it.
 func (x *exposures) Read(row []Cell) (visitor []byte, e attribution.Exposure, ok bool, err error) {
-	if x.optimization >= 0 && !row[x.optimization].is(x.request.Optimization) {
+	x.rows++
+	if x.optimization >= 0 && x.foreign(&row[x.optimization], x.request.Optimization) {
 		return nil, e, false, nil
 	}
 	if visitor, err = x.id(row); err != nil {
@@ -181,6 +216,8 @@ func (x *exposures) Read(row []Cell) (visitor []byte, e attribution.Exposure, ok
 		f := &x.context[i]
 		if l, known := f.level(&row[f.column]); known {
 			e.Cell = space.WithLevel(e.Cell, f.index, l)
+		} else if !row[f.column].empty() {
+			f.unknown++
 		}
 	}
 	e.Key = x.key(row)

@@ -14,19 +14,23 @@ type rewards struct {
 // the columns that are not there; what is what they are of.
 func NewRewards(r *Request, m *Mapping, what string, columns []string) (Rows[attribution.Reward], error) {
 	b := newBinder(columns)
-	x := &rewards{common: b.common(r, m), name: b.at("name", m.Name), value: b.at("value", m.Value)}
+	x := &rewards{common: b.common(r, m, what), name: b.at("name", m.Name), value: b.at("value", m.Value)}
+	if column, found := x.lookalike("value"); found && r.Rules.Numeric && m.Value == "" {
+		b.p.Addf("value", "each reward would count as 1, since the column %.80q is not read; name it in column_mapping, or rename it", column)
+	}
 	return x, b.err(what)
 }
 
 // Read reads a row. A reward of another name, or of another optimization where it
 // names one, does not concern the request.
 func (x *rewards) Read(row []Cell) (visitor []byte, e attribution.Reward, ok bool, err error) {
+	x.rows++
 	if x.optimization >= 0 {
-		if c := &row[x.optimization]; !c.empty() && !c.is(x.request.Optimization) {
+		if c := &row[x.optimization]; !c.empty() && x.foreign(c, x.request.Optimization) {
 			return nil, e, false, nil
 		}
 	}
-	if x.name >= 0 && !row[x.name].is(x.request.Reward) {
+	if x.name >= 0 && x.foreign(&row[x.name], x.request.Reward) {
 		return nil, e, false, nil
 	}
 	if visitor, err = x.id(row); err != nil {

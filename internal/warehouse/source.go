@@ -13,6 +13,7 @@ type Request struct {
 	Space        *factorial.Space
 	Rules        attribution.Rules
 	Reward       string // its name
+	Contextual   bool   // the model uses the context
 	// Holdout is the percentage of the visitors that are held out: of exposures that
 	// do not say whether their visitor was, those count as held out whose visitor is
 	// by it and saw the baseline.

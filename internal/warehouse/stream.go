@@ -9,14 +9,21 @@ type Counter struct {
 	Request *Request
 	Limits  Limits
 
-	ownHoldout bool
+	exposures *exposures
+	rewards   *rewards
 }
 
-// Exposures is NewExposures. It notes whether the source says who was held out.
+// Exposures is NewExposures. Count reports what it has read.
 func (c *Counter) Exposures(m *Mapping, what string, columns []string) (Rows[attribution.Exposure], error) {
 	rows, err := NewExposures(c.Request, m, what, columns)
-	x, ok := rows.(*exposures)
-	c.ownHoldout = ok && x.holdout >= 0
+	c.exposures, _ = rows.(*exposures)
+	return rows, err
+}
+
+// Rewards is NewRewards. Count reports what it has read.
+func (c *Counter) Rewards(m *Mapping, what string, columns []string) (Rows[attribution.Reward], error) {
+	rows, err := NewRewards(c.Request, m, what, columns)
+	c.rewards, _ = rows.(*rewards)
 	return rows, err
 }
 
@@ -27,7 +34,13 @@ func (c *Counter) Count(e attribution.Stream[attribution.Exposure], exposuresNam
 	if err != nil {
 		return nil, err
 	}
-	table.OwnHoldout = c.ownHoldout
+	if c.exposures == nil || c.rewards == nil {
+		return nil, Fault(ReasonData, nil, "%s or %s has no columns", exposuresName, rewardsName)
+	}
+	table.OwnHoldout = c.exposures.holdout >= 0
+	if err := report(table, c.exposures, c.rewards); err != nil {
+		return nil, err
+	}
 	return table, nil
 }
 

@@ -63,6 +63,7 @@ func (c *Cell) millis(nanos int64) (ms int64, ok bool) {
 //	2026-03-14T06:00:00Z
 //	2026-03-14 06:00:00.123456+05:30
 //	2026-03-14 06:00:00+00
+//	2026-03-14 06:00:00 UTC
 //
 // Without a zone it is UTC.
 func ParseTime(text []byte) (ms int64, ok bool) {
@@ -152,8 +153,12 @@ func (p *timeParser) fraction() (ms int64) {
 	return ms
 }
 
-// zone reads Z or ±hh, ±hhmm, ±hh:mm; it returns the seconds east of UTC.
+// zone reads Z, " UTC" as BigQuery writes it, or ±hh, ±hhmm, ±hh:mm; it returns the seconds east of UTC.
 func (p *timeParser) zone() (seconds int) {
+	if string(p.text[p.at:]) == " UTC" {
+		p.at = len(p.text)
+		return 0
+	}
 	sign := 1
 	switch p.peek() {
 	case 0:

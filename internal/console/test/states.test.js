@@ -162,6 +162,9 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
   json.early_rewards = { count: 40, warning: true };
   await page.reload();
   await says("", /many rewards seem to have a wrong time/, /40 rewards came before/, /A clock seems wrong/);
+  json.reading = { warnings: ["r.csv: no reward is credited to an exposure"] };
+  await page.reload();
+  await says("", /the warehouse may be misread/, /r\.csv: no reward is credited/);
   Object.assign(json.measured_lift, { lift_percent: null, se: null, p_value: null, reason: "holdout_not_positive" });
   await page.reload();
   await says("", /held out brought nothing/);

@@ -64,6 +64,7 @@ type Results struct {
 	Immature uint64         // exposures to which further rewards may be credited
 	Late     attribution.Late
 	Early    attribution.Early
+	Reading  *attribution.Reading // of the last training; nil where the observations are the engine's own
 	Lift     factorial.Lift
 	NoLift   string // why there is none
 	// Days are what the exposures of each day brought, ascending; nil where the observations
@@ -98,7 +99,10 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 		} else if summary.Lift == nil { // the training found nothing to compare
 			r.Lift = factorial.Lift{HoldoutUsers: r.Lift.HoldoutUsers, TreatedUsers: r.Lift.TreatedUsers}
 		}
-		r.NoLift = r.Lift.Reason(p.View.Arms.Holdout)
+		r.NoLift, r.Reading = r.Lift.Reason(p.View.Arms.Holdout), summary.Reading
+		if summary.Early != nil {
+			r.Early = *summary.Early
+		}
 	} else {
 		seen, err := rt.Actor.Observations(ctx)
 		if err != nil {

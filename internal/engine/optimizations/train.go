@@ -3,6 +3,8 @@ package optimizations
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/attribution"
@@ -99,7 +101,7 @@ func (t *training) learn(ctx context.Context, j *jobs.Job, begun *machine.BegunT
 		return nil, err
 	}
 	if table.Exposures() == 0 {
-		return nil, errNoObservations()
+		return nil, errNoObservations(&table.Reading)
 	}
 	plan := t.rt.Plan
 	t.options.Seed, t.options.Weighted = begun.Model.Run, table.Weighted()
@@ -115,6 +117,13 @@ func (t *training) learn(ctx context.Context, j *jobs.Job, begun *machine.BegunT
 	}
 	if source != "" && len(t.rt.Record().Periods) > 0 {
 		summary.Stratified = &lift
+	}
+	if source != "" && t.optimizations.Node.Level() >= command.LevelReading {
+		reading, early := table.Reading, table.Early()
+		summary.Reading, summary.Early = &reading, &early
+	}
+	for _, warning := range table.Reading.Warnings {
+		t.optimizations.Log.Warn().Str("tenant", t.rt.TenantID).Str("model", t.modelID).Str("warning", warning).Msg("a training may have misread its warehouse")
 	}
 	if lift.Known {
 		summary.Lift = &lift.Percent
@@ -146,8 +155,13 @@ func (t *training) observations(ctx context.Context, j *jobs.Job, begun *machine
 	return table, seen, sourceWarehouse, errors.Join(err, source.Close())
 }
 
-func errNoObservations() error {
-	return &decision.Error{Kind: decision.KindConflict, Reason: jobs.ReasonNoObservations, Msg: "there are no observations to learn from"}
+func errNoObservations(r *attribution.Reading) error {
+	msg := "there are no observations to learn from"
+	if r.ExposureRows > 0 {
+		msg += fmt.Sprintf(": all %d rows of exposures are of another optimization, too old or in the future", r.ExposureRows)
+	}
+	msg = strings.Join(append([]string{msg}, r.Warnings...), ". ")
+	return &decision.Error{Kind: decision.KindConflict, Reason: jobs.ReasonNoObservations, Msg: msg}
 }
 
 // sourceWarehouse names the source of observations that are not the engine's own.

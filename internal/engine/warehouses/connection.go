@@ -17,6 +17,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/endpoint"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/optimization"
 	"github.com/praetor-engine/praetor/internal/warehouse"
 	"github.com/praetor-engine/praetor/internal/warehouse/files"
 	"github.com/praetor-engine/praetor/internal/warehouse/postgres"
@@ -47,6 +48,7 @@ type sources struct {
 	config      Config
 	dialer      *endpoint.Dialer
 	credentials *core.Credentials
+	testing     chan struct{} // has a token while a test reads rows
 
 	Reads, Failures, Exposures atomic.Uint64
 	Nanos                      atomic.Int64 // spent reading
@@ -131,22 +133,27 @@ func (s *Warehouses) Connection(tenant, id string) (catalogue.Connection, error)
 type ConnectionTest struct {
 	Problem  error // nil: it can be read
 	Duration time.Duration
+	Readings []TestReading
 }
 
 // TestConnection reaches for what a connection names, from this node, and looks at
-// the tenant's metrics there.
-func (s *Warehouses) TestConnection(ctx context.Context, tenant, id string) (ConnectionTest, error) {
+// the tenant's metrics there. With read, it also reads the rows, as trainings would.
+func (s *Warehouses) TestConnection(ctx context.Context, tenant, id string, read bool) (ConnectionTest, error) {
 	if _, err := s.Connection(tenant, id); err != nil {
 		return ConnectionTest{}, err
 	}
 	began := time.Now()
+	var readings []TestReading
 	source, ok, err := s.Source(tenant)
 	if err == nil && ok {
 		ctx, cancel := context.WithTimeout(ctx, testTimeout)
 		defer cancel()
-		err = errors.Join(source.Test(ctx), source.Close())
+		if err = source.Test(ctx); err == nil && read {
+			readings = s.readAll(ctx, tenant, source)
+		}
+		err = errors.Join(err, source.Close())
 	}
-	return ConnectionTest{Problem: err, Duration: time.Since(began)}, nil
+	return ConnectionTest{Problem: err, Duration: time.Since(began), Readings: readings}, nil
 }
 
 // CreateMetric makes a metric. The kind defaults to reward.
@@ -271,6 +278,7 @@ func Request(rt *machine.Optimization, now int64) *warehouse.Request {
 	return &warehouse.Request{
 		Optimization: o.ID, Space: rt.Plan.Space, Rules: rt.Plan.Rules, Reward: o.TrainingDataConfig.Reward.Name, Holdout: o.HoldoutPercentage,
 		Start: max(int64(o.CreatedAt)-warehouseLookback.Milliseconds(), 1), Now: now, Periods: o.Periods,
+		Contextual: o.ModelType == optimization.CMAB,
 	}
 }
 

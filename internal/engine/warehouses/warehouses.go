@@ -15,5 +15,5 @@ type Warehouses struct {
 
 // New returns the warehouses that a node reads, by the rules of the dialer.
 func New(on *core.Core, config Config, dialer *endpoint.Dialer) *Warehouses {
-	return &Warehouses{Core: on, sources: &sources{config: config, dialer: dialer, credentials: on.Credentials}}
+	return &Warehouses{Core: on, sources: &sources{config: config, dialer: dialer, credentials: on.Credentials, testing: make(chan struct{}, 1)}}
 }

@@ -104,6 +104,7 @@ func number(c *warehouse.Cell, v float64) bool {
 func single(v parquet.Value, c *warehouse.Cell, text *[]byte) bool {
 	*text = strconv.AppendFloat((*text)[:0], float64(v.Float()), 'g', -1, 32)
 	f, err := strconv.ParseFloat(string(*text), 64)
+	c.Rounded = math.Abs(f) >= 1<<24
 	return err == nil && number(c, f)
 }
 

@@ -2,6 +2,7 @@ package files
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -51,6 +52,9 @@ func newCSV(r io.Reader, what string) (table, error) {
 	t.budget.left = warehouse.MaxRow
 	if mark, err := buffered.Peek(3); err == nil && string(mark) == "\ufeff" {
 		_, _ = buffered.Discard(3) // it was peeked
+	}
+	if head, _ := buffered.Peek(buffered.Size()); !bytes.Contains(head, []byte("\n")) && bytes.Contains(bytes.TrimSpace(head), []byte("\r")) {
+		return nil, warehouse.Fault(warehouse.ReasonData, nil, "%s ends its lines with CR alone; write it with LF or CRLF", what)
 	}
 	header, err := t.reader.Read()
 	if err == io.EOF {

@@ -123,9 +123,7 @@ func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (*attri
 		return nil, err
 	}
 	defer exposures.close()
-	rewards, err := read(ctx, s, &s.config.Rewards, warehouse.KindReward, rewardCodec, func(m *warehouse.Mapping, what string, columns []string) (warehouse.Rows[attribution.Reward], error) {
-		return warehouse.NewRewards(r, m, what, columns)
-	})
+	rewards, err := read(ctx, s, &s.config.Rewards, warehouse.KindReward, rewardCodec, counter.Rewards)
 	if err != nil {
 		return nil, err
 	}

@@ -112,7 +112,8 @@ func (c *cursor[E]) row(rows pgx.Rows) error {
 		}
 		if m := &c.metric.Mapping; fields[i].Name == m.AnonymousID || fields[i].Name == m.IdempotencyKey {
 			if text, ok := idOf(raw, fields[i].DataTypeOID); ok {
-				c.cells[i] = warehouse.Cell{Type: warehouse.Text, Text: text}
+				exponent := fields[i].DataTypeOID != pgtype.BPCharOID && bytes.Contains(text, []byte("e+")) // of a large float
+				c.cells[i] = warehouse.Cell{Type: warehouse.Text, Text: text, Rounded: exponent}
 				continue
 			}
 		}

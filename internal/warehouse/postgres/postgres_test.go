@@ -104,6 +104,21 @@ func TestObservations(t *testing.T) {
 	}
 }
 
+func TestRewardsWithDatesAreRefused(t *testing.T) {
+	l := newLab(t)
+	l.rows[1].SQL = `SELECT 'u' AS anonymous_id, '2026-03-02'::date AS at`
+	_, err := l.observe()
+	l.wantFault("a date", err, warehouse.ReasonData, "a date without a time")
+}
+
+func TestNoRewardsAreWarnedOf(t *testing.T) {
+	l := newLab(t)
+	l.rows[1].SQL += " WHERE false"
+	if table, err := l.observe(); err != nil || !strings.Contains(fmt.Sprint(table.Reading.Warnings), "there are no rows") {
+		t.Errorf("got %+v, %v, want a warning", table, err)
+	}
+}
+
 // A parameter takes the type of what it is held against, and is never text of the
 // query.
 func TestParameters(t *testing.T) {

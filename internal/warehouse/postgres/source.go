@@ -64,7 +64,7 @@ func (s *Source) Observations(ctx context.Context, r *warehouse.Request) (table 
 			return err
 		}
 		w, err := declare(ctx, s, tx, "rewards", rewards, r, func(columns []string) (warehouse.Rows[attribution.Reward], error) {
-			return warehouse.NewRewards(r, &rewards.Mapping, title(rewards), columns)
+			return counter.Rewards(&rewards.Mapping, title(rewards), columns)
 		})
 		if err != nil {
 			return err

@@ -179,9 +179,10 @@ export function finding(o: any, results?: any): Conclusion {
   const lift = m ? m.lift_percent : o.summary?.lift, tested = (m ? m.p_value : o.summary?.confidence) != null;
   const decided = tested && (m ? liftRange(lift, m.se, numeric(o)).every((end) => end * lift > 0) : o.summary.confidence >= sure(numeric(o))), harmful = decided && lift < 0;
   const shown = (decided ? `${harmful ? "worse" : "better"} than the baseline by ${Math.abs(lift).toFixed(1)}\u202f%` : (tested ? "no difference shown" : "lift not measured") + (live && o.holdout_percentage ? " yet" : "")) + (m ? "" : ", at its last training");
-  const late = results?.late_rewards?.warning && results.late_rewards, early = results?.early_rewards;
+  const late = results?.late_rewards?.warning && results.late_rewards, early = results?.early_rewards, misread: string[] = results?.reading?.warnings ?? [];
   const text = (m ? measured(o, m) : "") + (late ? ` ${num(late.treated)} rewards of visitors and ${num(late.holdout)} of the held out came after the conversion window, and do not count.` : "") +
-    (early ? ` ${plural(early.count, "reward")} came before the visitor's first visit and cannot count.${early.warning ? " A clock seems wrong: check the timestamps that your application sends." : ""}` : "");
+    (early ? ` ${plural(early.count, "reward")} came before the visitor's first visit and cannot count.${early.warning ? " A clock seems wrong: check the timestamps that your application sends." : ""}` : "") +
+    misread.map((w) => ` Check ${w}.`).join("");
   if (o.model_status === "archived" && o.status !== "archived") return { answer: "It serves nothing: its model is archived", text: "Requests get an error until it has a new model.", decided: false, broken: live };
   if (!o.summary && o.model_status !== "archived") {
     if (!live) return { answer: `${ended} without a training`, text: `It knows no winner. ${text}`, decided: false };
@@ -191,7 +192,7 @@ export function finding(o: any, results?: any): Conclusion {
     };
   }
   const answer = live ? shown[0].toUpperCase() + shown.slice(1) : `${ended}: ${shown}${decided && m ? " while it ran" : ""}`;
-  return { answer: answer + (early?.warning ? ", but many rewards seem to have a wrong time" : late ? ", but late rewards could change that" : ""), text, decided, harmful };
+  return { answer: answer + (misread.length ? ", but the warehouse may be misread" : early?.warning ? ", but many rewards seem to have a wrong time" : late ? ", but late rewards could change that" : ""), text, decided, harmful };
 }
 
 /** The interval that the verdict follows, or why there is none. */

@@ -1,0 +1,55 @@
+package httpapi
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/praetor-engine/praetor/internal/engine"
+)
+
+func TestAWarehouseSaysWhatDidNotCount(t *testing.T) {
+	root := t.TempDir()
+	a := startAPI(t, func(c *engine.Config) { c.Warehouse.Dir = root })
+	o := a.optimization(fmt.Sprintf(pageBody, "cmab", 0))
+	noon := time.Now().UTC().Truncate(24 * time.Hour).Add(-60 * time.Hour)
+	write := func(name, header, rest string) {
+		t.Helper()
+		for i := range 30 {
+			header += fmt.Sprintf("\nv%d,%s", i, rest)
+		}
+		if err := os.WriteFile(filepath.Join(root, "acme", name), []byte(header), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Mkdir(filepath.Join(root, "acme"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	write("e.csv", "anonymous_id,timestamp,headline,badge,Device", noon.Format(time.RFC3339)+",short,false,mobile")
+	write("r.csv", "anonymous_id,timestamp", noon.Add(-time.Minute).Format(time.RFC3339))
+	var c connectionSeen
+	a.must(201, post, "/api/v2/warehouse/connections", a.admin, `{"provider":"files","config":{"exposures":{"path":"e.csv"},"rewards":{"path":"r.csv"}}}`).into(t, &c)
+	test, train := "/api/v2/warehouse/connections/"+c.ID+"/test?read=true", "/api/v2/models/"+o.ModelID+"/train"
+	has := func(what string, body []byte, parts ...string) {
+		t.Helper()
+		for _, part := range parts {
+			if !strings.Contains(string(body), part) {
+				t.Errorf("%s: got %.600s, want %s", what, body, part)
+			}
+		}
+	}
+	reading := []string{`"reward_rows":30`, `"before_exposure":30`, `\"Device\"`, "no reward is credited"}
+	has("train", a.must(200, post, train, a.editor, "").body, reading...)
+	has("results", a.must(200, get, "/api/v2/optimizations/"+o.ID+"/results", a.viewer, "").body, append(reading, `"early_rewards":{"count":30,"warning":true}`)...)
+	has("test", a.must(200, post, test, a.admin, "").body, reading...)
+
+	write("r.csv", "anonymous_id,timestamp", noon.Format(time.DateOnly))
+	has("dates, test", a.must(200, post, test, a.admin, "").body, `"ok":true`, "a date without a time")
+	has("dates, train", a.must(409, post, train, a.editor, "").body, "a date without a time")
+
+	write("e.csv", "anonymous_id,timestamp,headline,badge", fmt.Sprint(noon.Unix(), ",short,false"))
+	has("seconds", a.must(409, post, train, a.editor, "").body, "no observations", "timestamp_unit")
+}

@@ -76,7 +76,7 @@ func foreign(head []byte) string {
 }
 
 func (p *pieces) split(data []byte, atEOF bool) (advance int, piece []byte, err error) {
-	rest := bytes.TrimLeftFunc(data, func(r rune) bool { return unicode.IsSpace(r) || r == ',' || r == byteOrderMark })
+	rest := bytes.TrimLeftFunc(data, separator)
 	advance = len(data) - len(rest)
 	if lines := bytes.Count(data[:advance], []byte("\n")); lines > 0 {
 		p.at = place{line: p.at.line + lines}
@@ -88,6 +88,8 @@ func (p *pieces) split(data []byte, atEOF bool) (advance int, piece []byte, err 
 	p.at.nth++
 	return advance + n, rest[:n], nil
 }
+
+func separator(r rune) bool { return unicode.IsSpace(r) || r == ',' || r == byteOrderMark }
 
 // pieceLength returns where the object ends that data begins with, or else its line.
 func pieceLength(data []byte) (n int, whole bool) {

@@ -55,9 +55,22 @@
 // reward. Where all weights are small it changes hardly anything. Without it the intervals
 // of both covered the truth in 86 of 100 logs of a contextual_bandit.
 //
-// Next to the interval is the percentile interval of a bootstrap with a fixed
+// Next to the interval is the percentile interval of a bootstrap of customers with a fixed
 // seed, which needs no symmetry; where the two differ much, a few decisions with
-// large weights carry the estimate and neither is to be trusted.
+// large weights, or a few customers, carry the estimate and neither is to be trusted.
+//
+// # Customers who return
+//
+// The rewards of one customer are not independent. So every variance above is multiplied by
+// the design effect, and Wilson's counts are divided by it. With e = u − θ·v of a decision, and
+// the sum E of e over the m decisions of a customer, it is
+//
+//	Σ E²/(1 − m/n) / (Σ e²/(1 − 1/n)) · (1 + 3/k),  k = n²/Σm²
+//
+// as experiment.Tally has it, which names the sources. The last factor stands for Student's t. Few
+// customers may agree by chance, so one of the k is taken to answer always the same. The effect
+// is 1 at least, and exactly 1 where nobody returns. The log is in memory, so customers need no
+// groups by hash. A large customer is not trimmed: the estimate is that of the traffic as it was.
 //
 // # The reward model
 //
@@ -65,7 +78,7 @@
 // are at least 20 decisions for each, their products; rewards are scaled to [0, 1].
 // It is cross-fitted (V. Chernozhukov et al., "Double/debiased machine learning",
 // Econometrics Journal 21, 2018): a decision's predictions come from a model fitted
-// without its fifth of the decisions, so that no decision predicts its own reward.
+// without its fifth of the customers, so that no customer predicts its own rewards.
 //
 // # Support
 //

@@ -11,6 +11,8 @@ import (
 
 // Sample is one logged decision as the estimators see it.
 type Sample struct {
+	// Customer numbers the customers from 1 on, without gaps. 0 is a customer of its own.
+	Customer   int
 	Reward     float64
 	Propensity float64 // with which the log chose what it chose, in (0, 1]
 	Target     float64 // with which the policy would have chosen it, in [0, 1]
@@ -54,7 +56,10 @@ type Estimate struct {
 	// the policy itself would show as much.
 	EffectiveN float64 `json:"effectiveN"`
 	MaxWeight  float64 `json:"maxWeight"`
-	Reason     string  `json:"reason,omitempty"` // why there is no estimate
+	// DesignEffect is by how much customers who return raise the variance. StdErr and the
+	// intervals allow for it; EffectiveN does not.
+	DesignEffect float64 `json:"designEffect,omitempty"`
+	Reason       string  `json:"reason,omitempty"` // why there is no estimate
 }
 
 // Interval is a range of values.
@@ -73,7 +78,7 @@ type ratio struct {
 
 func (r *ratio) value() float64 { return sum(r.u) / sum(r.v) }
 
-// stdErr is the standard error of the value by its influence function.
+// stdErr is the standard error of the value by its influence function, if the terms are independent.
 func (r *ratio) stdErr(value float64) float64 {
 	n := float64(len(r.u))
 	scale, squares := sum(r.v)/n, 0.0
@@ -109,15 +114,16 @@ func (r *ratio) unseen(estimator string, samples []Sample) (low, high unseen) {
 }
 
 // fieller returns the lower (side −1) or upper (side 1) end of the values θ that the sums
-// do not refute, (Σ(u − θv))² ≤ z²·Σ(u − θv)², with one more decision. It is infinite where
-// that is true of all θ in its direction.
-func (r *ratio) fieller(more unseen, side float64) float64 {
+// do not refute, (Σ(u − θv))² ≤ z²·effect·Σ(u − θv)², with one more decision. It is infinite
+// where that is true of all θ in its direction.
+func (r *ratio) fieller(more unseen, side, effect float64) float64 {
 	u, v, uu, uv, vv := more.u, more.v, more.u*more.u, more.u*more.v, more.v*more.v
 	for i := range r.u {
 		u, v = u+r.u[i], v+r.v[i]
 		uu, uv, vv = uu+r.u[i]*r.u[i], uv+r.u[i]*r.v[i], vv+r.v[i]*r.v[i]
 	}
-	a, b, c := v*v-z*z*vv, u*v-z*z*uv, u*u-z*z*uu
+	zz := z * z * effect
+	a, b, c := v*v-zz*vv, u*v-zz*uv, u*u-zz*uu
 	if a <= 0 {
 		return side * math.Inf(1)
 	}
@@ -159,7 +165,7 @@ func ratioOf(estimator string, samples []Sample) *ratio {
 	return r
 }
 
-// leastSamples is how many decisions an interval needs at least.
+// leastSamples is how many decisions an interval needs at least, and how many customers a bootstrap.
 const leastSamples = 10
 
 // Of returns what one of the Estimators says about samples.
@@ -186,18 +192,22 @@ func Of(estimator string, samples []Sample) Estimate {
 		e.Reason = "the policy would have chosen none of what was chosen"
 		return e
 	}
-	value := r.value()
-	stdErr := r.stdErr(value)
+	sums, sizes := r.byCustomer(samples)
+	value, effect := r.value(), r.designEffect(sums, sizes)
+	stdErr := r.stdErr(value) * math.Sqrt(effect)
+	e.DesignEffect = effect
 	e.Value, e.StdErr, e.Interval = &value, &stdErr, &Interval{value - z*stdErr, value + z*stdErr}
 	if estimator == Replay && binary(samples) {
-		e.Interval.Lower, e.Interval.Upper = learn.Wilson(sum(r.u), sum(r.v))
+		e.Interval.Lower, e.Interval.Upper = learn.Wilson(sum(r.u)/effect, sum(r.v)/effect)
 	}
 	low, high := r.unseen(estimator, samples)
 	if high.v > 0 {
 		least, greatest := rewards(samples)
-		e.Interval = &Interval{max(r.fieller(low, -1), least), min(r.fieller(high, 1), greatest)}
+		e.Interval = &Interval{max(r.fieller(low, -1, effect), least), min(r.fieller(high, 1, effect), greatest)}
 	}
-	e.Bootstrap = bootstrap(r, low, high)
+	if len(sizes) >= leastSamples {
+		e.Bootstrap = bootstrap(sums, low, high)
+	}
 	if estimator != Logged {
 		widen(&e, samples)
 	}
@@ -271,7 +281,7 @@ const (
 	bootstrapSeed   = 1
 )
 
-// bootstrap returns the percentile interval of a ratio, resampling decisions. Each end
+// bootstrap returns the percentile interval of a ratio, resampling its terms. Each end
 // counts one more decision.
 func bootstrap(r *ratio, low, high unseen) *Interval {
 	n := len(r.u)

@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -34,7 +35,8 @@ type rewardModels struct {
 	res       learn.Result
 }
 
-func foldOf(d *Decision) int { return int(hashOf(d.ID) >> 32 % folds) }
+// foldOf keeps a customer's decisions in one fold: a model could know the customer by its features.
+func foldOf(d *Decision) int { return int(hashOf(cmp.Or(d.customer(), d.ID)) >> 32 % folds) }
 
 // fitRewards fits the reward models.
 func fitRewards(ctx context.Context, decisions []Decision) (*rewardModels, error) {

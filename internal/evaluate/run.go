@@ -12,6 +12,8 @@ type Report struct {
 	// Decisions were given; Evaluated had a known propensity.
 	Decisions int `json:"decisions"`
 	Evaluated int `json:"evaluated"`
+	// Customers are those of the evaluated decisions; a decision without one counts as one.
+	Customers int `json:"customers"`
 	// Agreement is the mean probability with which the policy chooses what the log
 	// chose.
 	Agreement float64 `json:"agreement"`
@@ -34,8 +36,10 @@ const (
 	mostUnsupported = 0.5
 	smallPropensity = 0.001
 	leastEffective  = 100
+	leastCustomers  = 50
 	fewDecisions    = 100
-	weightStdErrs   = 4 // of the mean weight from 1
+	largeCustomer   = 0.1 // of the decisions
+	weightStdErrs   = 4   // of the mean weight from 1
 	// mostWeight times the root of the number of decisions is the highest weight: one
 	// decision then moves an estimate by about its standard error at most.
 	mostWeight = 1
@@ -53,6 +57,8 @@ func Run(ctx context.Context, decisions []Decision, p Policy, estimators []strin
 	if err != nil {
 		return r, err
 	}
+	audience := numberCustomers(kept, samples)
+	r.Customers = audience.customers
 	if slices.Contains(estimators, DR) && r.supported() && len(kept) >= leastSamples {
 		models, err := fitRewards(ctx, kept)
 		if err != nil {
@@ -65,7 +71,7 @@ func Run(ctx context.Context, decisions []Decision, p Policy, estimators []strin
 	for _, name := range estimators {
 		r.Estimates = append(r.Estimates, r.estimate(name, samples))
 	}
-	r.warn(samples)
+	r.warn(samples, audience)
 	return r, nil
 }
 
@@ -158,7 +164,7 @@ func (m *rewardModels) complete(s *Sample, d *Decision, chances []float64, most 
 }
 
 // warn says what a reader of the figures should know.
-func (r *Report) warn(samples []Sample) {
+func (r *Report) warn(samples []Sample, a audience) {
 	warn := func(format string, args ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...)) }
 	if missing := r.Decisions - r.Evaluated; missing > 0 {
 		warn("%d of %d decisions have no propensity and are left out", missing, r.Decisions)
@@ -166,8 +172,13 @@ func (r *Report) warn(samples []Sample) {
 	if r.Evaluated == 0 {
 		return
 	}
-	if r.Evaluated < fewDecisions {
+	switch {
+	case r.Evaluated < fewDecisions:
 		warn("%d decisions are few: the intervals are rough", r.Evaluated)
+	case a.share >= largeCustomer:
+		warn("customer %q has %.0f %% of the decisions: the intervals are wide and rough. If many visitors share this id, send no customerId for them", a.largest, 100*a.share)
+	case a.equal < leastCustomers:
+		warn("the decisions are worth %.0f customers of equal size: the intervals are rough", a.equal)
 	}
 	if !slices.ContainsFunc(samples, func(s Sample) bool { return s.Reward != 0 }) {
 		warn("no decision has a reward")
@@ -190,6 +201,7 @@ func (r *Report) warn(samples []Sample) {
 	if n < leastEffective {
 		warn("the effective sample is %.0f decisions: the intervals are rough", n)
 	}
+	// The log draws each choice anew, so the weights of one customer are independent too.
 	mean := ratioOf(IPS, samples)
 	mean.u = weights
 	if off := math.Abs(r.MeanWeight - 1); len(weights) > 1 && off > weightStdErrs*mean.stdErr(r.MeanWeight)+1e-6 {

@@ -164,6 +164,7 @@ func (e *Evaluation) Print(w io.Writer, table func(w io.Writer, titles []string,
 		}
 		line(map[bool]string{true: "decided by"}[i == 0], "%s, version %d (%s): %d", m.Key, m.Version, m.Type, m.Decisions)
 	}
+	line("customers", "%d", r.Customers)
 	line("outcomes", "%d for what was chosen, %d decisions without, %d with a reward", l.Outcomes, l.Unanswered, l.Rewarded)
 	line("agreement", "%.1f %% of the choices", 100*r.Agreement)
 	fmt.Fprintln(w)

@@ -199,7 +199,7 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 		fmt.Fprintln(w, "counted      over several splits, so the rates cannot be compared: change the split to count again")
 	}
 	if r.Answers.Warning {
-		fmt.Fprintf(w, "answers      NOT divided as planned: are those of one variant lost? (χ² %.2f, p %.4f)\n", r.Answers.ChiSquare, r.Answers.PValue)
+		fmt.Fprintf(w, "answers      NOT divided as planned: are those of one variant lost, or does one get outcomes from outside the experiment? (χ² %.2f, p %.4f)\n", r.Answers.ChiSquare, r.Answers.PValue)
 	}
 	if len(r.Shadow.Models) == 0 {
 		return nil

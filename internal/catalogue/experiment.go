@@ -518,12 +518,17 @@ func (x *experimentRecord) placeOf(o *decision.Outcome) (int, uint64) {
 // none: the one whose model made the decision, where the outcome names it; else the
 // one that its customer has, if the experiment served that customer. The holdout
 // shares its model with the champion, and the customer decides between them.
+//
+// A decision that the experiment did not make is treated like one without a model. Such traffic
+// mostly goes to the champion alone. By its customers it reaches all variants equally, and clients
+// that ask for the assignment and then call its model still count.
 func (x *experimentRecord) variantOf(o *decision.Outcome, a experiment.Assignment) int {
 	const holdout, champion = 0, 1
+	byCustomer := o.ModelID == "" || o.Unassigned && x.Uses(o.ModelID)
 	switch {
-	case o.ModelID == "" && !x.customers.Has(a.Hash):
+	case byCustomer && !x.customers.Has(a.Hash):
 		return -1
-	case o.ModelID == "" || o.ModelID == x.ChampionModelID && a.Index == holdout:
+	case byCustomer || o.ModelID == x.ChampionModelID && a.Index == holdout:
 		return a.Index
 	case o.ModelID == x.ChampionModelID:
 		return champion

@@ -9,6 +9,7 @@ import (
 
 // The binary form of an outcome, the same in the log and in the history:
 //
+//	unassigned optional: the byte markUnassigned
 //	decided    optional: the byte markTime, then the decision's time as a varint
 //	flags      1 byte   bit 0: conversion value present; bits 1–2: direction;
 //	                    bit 3: what the decision adds is present; bit 4: joined;
@@ -33,12 +34,16 @@ const (
 	flagCounted     = 128
 	directionShift  = 1
 	directionMask   = 3
-	// markTime cannot be flags: no direction has the number 3.
-	markTime = directionMask << directionShift
+	// The marks cannot be flags: no direction has the number 3.
+	markTime       = directionMask << directionShift
+	markUnassigned = markTime | 1
 )
 
 // LevelDecided is the level of the builds that read the time of an outcome's decision.
 const LevelDecided = 9
+
+// LevelUnassigned is the level of the builds that read whether an experiment made an outcome's decision.
+const LevelUnassigned = 13
 
 // minFieldSize is the encoded size of the shortest field: an empty name and its
 // kind.
@@ -47,6 +52,9 @@ const minFieldSize = 2
 // AppendOutcome appends the outcome as its sender knows it: without what
 // applying it adds (ID, Class, Before).
 func AppendOutcome(b []byte, o *decision.Outcome) []byte {
+	if o.Unassigned {
+		b = append(b, markUnassigned)
+	}
 	if o.Decided != 0 {
 		b = wire.AppendVarint(append(b, markTime), int64(o.Decided))
 	}
@@ -114,6 +122,10 @@ func decided(o *decision.Outcome) bool { return o.Family != "" || len(o.OfferAtt
 func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 	attributes, context, offer := o.Attributes[:0], o.Context[:0], o.OfferAttributes[:0]
 	flags, decidedAt := r.Byte(), int64(0)
+	unassigned := flags == markUnassigned
+	if unassigned {
+		flags = r.Byte()
+	}
 	if flags == markTime {
 		decidedAt, flags = r.Varint(), r.Byte()
 	}
@@ -125,7 +137,7 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 		ChannelID: r.String(), PlacementID: r.String(), ModelID: r.String(), DecisionID: r.String(),
 		IdempotencyKey: r.String(), At: r.Varint(),
 		Direction: decision.Direction(flags >> directionShift & directionMask), Joined: flags&flagJoined != 0,
-		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt),
+		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt), Unassigned: unassigned,
 	}
 	if flags&flagValue != 0 {
 		o.HasValue, o.ConversionValue = true, r.Float()

@@ -31,7 +31,9 @@ func TestOutcomeRoundTrip(t *testing.T) {
 	counted.Counted = &decision.Counted{At: 5, OfferID: "offer_2", CategoryID: "cards", OfferAttributes: full.Context}
 	timed := counted
 	timed.Joined, timed.Decided = true, 1_769_999_000_456
-	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed} {
+	unassigned := timed
+	unassigned.Unassigned = true
+	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned} {
 		b := AppendOutcome(nil, &want)
 		r := wire.NewReader(string(b))
 		var got decision.Outcome

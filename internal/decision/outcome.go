@@ -92,6 +92,9 @@ type Outcome struct {
 	ImportID string
 	// Joined: what the outcome did not bring came from its decision.
 	Joined bool
+	// Unassigned: the joined decision got its model from no experiment. The request named the model or no
+	// customer, or the champion answered for a challenger. It is set only while some experiment is active.
+	Unassigned bool
 	// Decided is when a joined decision was made whose id does not say that; 0: not known. See DecidedAt.
 	Decided Time
 	// Before is the customer's history with the offer as it stood before this

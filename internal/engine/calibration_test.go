@@ -22,9 +22,9 @@ import (
 func TestCalibrationAfterARestart(t *testing.T) {
 	n := fresh(t, quick)
 	m := n.model("m", decision.LogisticRegression, "modelState", `{"bias":-2.1972,"weights":{"x":1}}`, "learningConfig", `{"reward":{"silence":"negative"}}`)
-	n.everyTenthAccepts(m.ID, 1600, now())
+	n.everyTenthAccepts(m, 1600, now())
 	n = n.restart(t)
-	n.everyTenthAccepts(m.ID, 300, now()+2000)
+	n.everyTenthAccepts(m, 300, now()+2000)
 	later := now() + 2*learn.DefaultRewardWindow
 	n.Outcomes.RecordSilence(n.ctx, later)
 	n.Monitoring.Scores.Replicate(n.ctx, later)

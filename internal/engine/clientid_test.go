@@ -39,11 +39,11 @@ func testEarlierDecisionsDoNotCount(t *testing.T, clientIDs bool) {
 	n, others := leader(t, trio(t))
 	n.naming(clientIDs)
 	champion, challenger := n.rivals()
-	x := n.experiment(definition("e", "draft", champion.ID, 50, challenger.ID, 50))
+	x := n.experiment(definition("e", "draft", champion.ID, 100, challenger.ID, 0))
 	accept := func(decided decision.Time) (samples uint64) {
 		for _, to := range []*node{n, others[0]} {
 			for _, model := range []string{"", champion.ID} {
-				a := n.answer(scoring.Request{ModelID: champion.ID, DecisionID: n.decisionID(), CustomerID: "c", At: decided, Offers: []scoring.Offer{travel}})
+				a := n.answer(scoring.Request{Family: "f", DecisionID: n.decisionID(), CustomerID: "c", At: decided, Offers: []scoring.Offer{travel}})
 				o := outcome("accept", "c", travel.ID)
 				o.DecisionID, o.ModelID, o.Attributes, o.At = strings.Clone(a.DecisionID), model, number("age", 38), int64(now()+1000)
 				to.record(o)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -16,12 +17,16 @@ import (
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
-// everyTenthAccepts makes decisions at a time. Nobody says no.
-func (n *node) everyTenthAccepts(model string, decisions int, at decision.Time) {
+// everyTenthAccepts makes decisions at a time. Nobody says no. In an experiment it asks the family.
+func (n *node) everyTenthAccepts(m *catalogue.Model, decisions int, at decision.Time) {
 	n.t.Helper()
 	var accepted []machine.OutcomeInput
 	for i := range decisions {
-		a := n.answer(scoring.Request{ModelID: model, DecisionID: n.decisionID(), CustomerID: fmt.Sprint("c", i), At: at, Row: number("age", 38), Offers: []scoring.Offer{travel}})
+		r := scoring.Request{ModelID: m.ID, DecisionID: n.decisionID(), CustomerID: fmt.Sprint("c", i), At: at, Row: number("age", 38), Offers: []scoring.Offer{travel}}
+		if n.Machine.Directory.Running(n.tenant, m.Family) != nil {
+			r.ModelID, r.Family = "", m.Family
+		}
+		a := n.answer(r)
 		if i%10 == 0 {
 			accepted = append(accepted, machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: strings.Clone(a.DecisionID), Type: "accept", At: int64(at)}})
 		}
@@ -56,9 +61,9 @@ func testTrainingAfterACrash(t *testing.T, clientIDs bool) {
 	}{{"crash", (*node).killed, 1000}, {"restart", (*node).restart, 2600}} {
 		n := fresh(t, quick).naming(clientIDs)
 		m := n.model("m", decision.ContextualBandit)
-		n.everyTenthAccepts(m.ID, 1600, now())
+		n.everyTenthAccepts(m, 1600, now())
 		n = c.again(n, t).naming(clientIDs)
-		n.everyTenthAccepts(m.ID, 1000, now()+3000)
+		n.everyTenthAccepts(m, 1000, now()+3000)
 		later := now() + 2*learn.DefaultRewardWindow
 		n.Outcomes.RecordSilence(n.ctx, later)
 		n.snapshot()
@@ -78,11 +83,11 @@ func TestAnExperimentAfterACrash(t *testing.T) { withBothIDs(t, testAnExperiment
 func testAnExperimentAfterACrash(t *testing.T, clientIDs bool) {
 	n := fresh(t, quick).naming(clientIDs)
 	m := n.model("m", decision.ContextualBandit)
-	x := n.experiment(definition("e", "active", m.ID, 50, n.model("other", decision.ContextualBandit, "family", `"`+m.Family+`"`).ID, 50))
-	n.everyTenthAccepts(m.ID, 200, now())
+	x := n.experiment(definition("e", "active", m.ID, 100, n.model("other", decision.ContextualBandit, "family", `"`+m.Family+`"`).ID, 0))
+	n.everyTenthAccepts(m, 200, now())
 	n = n.killed(t).naming(clientIDs)
 	n.Outcomes.RecordSilence(n.ctx, now())
-	n.everyTenthAccepts(m.ID, 300, now()+2000)
+	n.everyTenthAccepts(m, 300, now()+2000)
 	later := now() + 2*learn.DefaultRewardWindow
 	n.Outcomes.RecordSilence(n.ctx, later)
 	if v := n.resultsAt(x.ID, later).Variants[0]; v.Samples != 300 || v.Positives != 30 {
@@ -93,11 +98,11 @@ func testAnExperimentAfterACrash(t *testing.T, clientIDs bool) {
 func TestAnExperimentWhileANodeStaysAway(t *testing.T) {
 	n, others := leader(t, trio(t))
 	m := n.model("m", decision.ContextualBandit)
-	x := n.experiment(definition("e", "active", m.ID, 50, n.model("other", decision.ContextualBandit, "family", `"`+m.Family+`"`).ID, 50))
+	x := n.experiment(definition("e", "active", m.ID, 100, n.model("other", decision.ContextualBandit, "family", `"`+m.Family+`"`).ID, 0))
 	if err := others[0].Barrier(n.ctx); err != nil {
 		t.Fatal(err)
 	}
-	others[0].everyTenthAccepts(m.ID, 200, now())
+	others[0].everyTenthAccepts(m, 200, now())
 	first, second := outcomes.NewAbsences(n.Outcomes), outcomes.NewAbsences(n.Outcomes)
 	first.Look(n.ctx, now())
 	second.Look(n.ctx, now())
@@ -112,7 +117,7 @@ func TestAnExperimentWhileANodeStaysAway(t *testing.T) {
 	first.Look(n.ctx, now()+60_000)
 	check("while it may be a restart", 20, 20)
 	first.Look(n.ctx, now()+200_000)
-	n.everyTenthAccepts(m.ID, 300, now()+2000)
+	n.everyTenthAccepts(m, 300, now()+2000)
 	second.Look(n.ctx, now()+300_000) // as the next leader would
 	n.Outcomes.RecordSilence(n.ctx, later)
 	check("at the end", 30, 300)

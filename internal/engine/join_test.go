@@ -160,8 +160,8 @@ func TestAPageWithSeveralOffers(t *testing.T) {
 	}{{"dismiss", `{}`, 0, 0}, {"dismiss", `{"dismiss":0}`, 1, 0}, {"defer", `{}`, 1, 1}} {
 		n := fresh(t, quick)
 		a := n.model("a", decision.EpsilonGreedy, "family", `"f"`, "outcomeWeights", c.weights, "learningConfig", `{"reward":{"silence":"negative"}}`)
-		x := n.experiment(definition("e", "active", a.ID, 50, n.model("b", decision.EpsilonGreedy, "family", `"f"`).ID, 50))
-		id := strings.Clone(n.answer(scoring.Request{ModelID: a.ID, CustomerID: "C1", At: now() + 2000, Offers: []scoring.Offer{travel, cashback}}).DecisionID)
+		x := n.experiment(definition("e", "active", a.ID, 100, n.model("b", decision.EpsilonGreedy, "family", `"f"`).ID, 0))
+		id := strings.Clone(n.answer(scoring.Request{Family: "f", CustomerID: "C1", At: now() + 2000, Offers: []scoring.Offer{travel, cashback}}).DecisionID)
 		n.record(
 			machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, OfferID: travel.ID, Type: c.closes, At: int64(now() + 3000)}},
 			machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, OfferID: cashback.ID, Type: "accept", At: int64(now() + 3000)}},

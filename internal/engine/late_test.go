@@ -66,7 +66,8 @@ func TestAForgottenDecisionIsNoSample(t *testing.T) {
 	a, b := n.windowed("a", decision.EpsilonGreedy, "f", "1h"), n.windowed("b", decision.EpsilonGreedy, "f", "1h")
 	earlier, _ := n.decide(a.ID, "c", travel)
 	n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
-	x := n.experiment(definition("e", "active", a.ID, 50, b.ID, 50))
+	x := n.experiment(definition("e", "active", a.ID, 100, b.ID, 0))
+	n.variant("c")
 	accept := func(id, importID string, want uint64) {
 		t.Helper()
 		n.record(machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, CustomerID: "c", ModelID: a.ID, ImportID: importID, Type: "accept"}})

@@ -34,12 +34,12 @@ func testSilenceCountsBeforeTheWindowEnds(t *testing.T, clientIDs bool) {
 	n := fresh(t, quick).naming(clientIDs)
 	m := n.model("m", decision.ContextualBandit)
 	other := n.model("other", decision.EpsilonGreedy, "family", `"`+m.Family+`"`, "learningConfig", `{"reward":{"silence":"negative"}}`)
-	x := n.experiment(definition("e", "active", m.ID, 50, other.ID, 50))
+	x := n.experiment(definition("e", "active", m.ID, 100, other.ID, 0))
 	const decisions, rate, lag = 3000, 0.1, 20
 	var late []string
 	accepted := 0
 	for i := range decisions {
-		id, _ := n.decide(m.ID, fmt.Sprint("c", i), travel)
+		id := strings.Clone(n.answer(scoring.Request{Family: m.Family, DecisionID: n.decisionID(), CustomerID: fmt.Sprint("c", i), Row: number("age", 38), Offers: []scoring.Offer{travel}}).DecisionID)
 		if n.rng.Float64() < rate {
 			if accepted++; n.rng.IntN(4) == 0 {
 				late = append(late, id)
@@ -74,8 +74,8 @@ func testSilenceCountsBeforeTheWindowEnds(t *testing.T, clientIDs bool) {
 	}
 	n.Outcomes.RecordSilence(n.ctx, now()+2*60*60_000)
 	n.wantCounted(decisions+1, accepted, 1) // expects made one, too
-	if v := n.resultsAt(x.ID, now()+2*60*60_000).Variants[0]; v.Samples != decisions+1 || v.Positives != uint64(accepted) || v.Open != 0 {
-		t.Errorf("after the window the experiment has %d of %d decisions, want %d of %d", v.Positives, v.Samples, accepted, decisions+1)
+	if v := n.resultsAt(x.ID, now()+2*60*60_000).Variants[0]; v.Samples != decisions || v.Positives != uint64(accepted) || v.Open != 0 {
+		t.Errorf("after the window the experiment has %d of %d decisions, want %d of %d", v.Positives, v.Samples, accepted, decisions)
 	}
 	if got := n.expects(m.ID); math.Abs(got-within) > 0.02 {
 		t.Errorf("at the end of the window the model expects %.3f instead of %.3f: silence counted twice", got, within)

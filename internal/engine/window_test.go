@@ -45,8 +45,13 @@ func TestVariantsCountEqually(t *testing.T) {
 				n.setWindow(t, b.ID, c.changed)
 			}
 			var ids []string
-			for i, model := range []string{a.ID, b.ID, a.ID, b.ID} {
-				id := strings.Clone(n.answer(scoring.Request{ModelID: model, CustomerID: fmt.Sprint("c", i), At: now() + 2000, Offers: []scoring.Offer{travel}}).DecisionID)
+			for i := 0; len(ids) < 4; i++ {
+				r := scoring.Request{Family: "f", CustomerID: fmt.Sprint("c", i), At: now() + 2000, Offers: []scoring.Offer{travel}, DryRun: true}
+				if n.answer(r).Model.ID != []string{a.ID, b.ID}[len(ids)%2] {
+					continue
+				}
+				r.DryRun = false
+				id := strings.Clone(n.answer(r).DecisionID)
 				n.respond(id, "impression")
 				ids = append(ids, id)
 			}

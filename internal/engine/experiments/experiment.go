@@ -232,7 +232,7 @@ func (r *Reporter) unreported(x *machine.Experiment, outcomes []machine.OutcomeI
 	defer m.RUnlock()
 	for i := range outcomes {
 		o := &outcomes[i]
-		if o.ModelID != "" { // counts for that model's variant
+		if o.ModelID != "" && !o.Unassigned { // counts for that model's variant
 			continue
 		}
 		hash := x.Plan.Assign(o.CustomerID, o.At).Hash

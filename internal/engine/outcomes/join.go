@@ -153,7 +153,7 @@ func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome) strin
 
 // complete fills in what the outcome does not say itself.
 func complete(o *decision.Outcome, m *pending.Match) {
-	o.Joined, o.Counted = true, m.Counted
+	o.Joined, o.Counted, o.Unassigned = true, m.Counted, m.ExperimentID == ""
 	if _, known := o.DecidedAt(); !known {
 		o.Decided = m.At
 	}

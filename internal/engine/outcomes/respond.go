@@ -112,18 +112,24 @@ func (s *Outcomes) proposeOutcomes(ctx context.Context, w *core.Write, outcomes 
 
 // fitLevel returns the level that the outcomes need. Until the log has it, it removes what an
 // older node cannot read.
-func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) uint8 {
-	asked := false
+func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
+	var timed, unassigned bool
 	for i := range outcomes {
-		if outcomes[i].Decided == 0 {
-			continue
-		}
-		if !asked && s.hasLevel(command.LevelDecided) {
-			return command.LevelDecided
-		}
-		asked, outcomes[i].Decided = true, 0
+		timed, unassigned = timed || outcomes[i].Decided != 0, unassigned || outcomes[i].Unassigned
 	}
-	return 0
+	if timed = timed && s.hasLevel(command.LevelDecided); timed {
+		level = command.LevelDecided
+	}
+	if unassigned = unassigned && len(s.Machine.Directory.Experiments()) > 0 && s.hasLevel(command.LevelUnassigned); unassigned {
+		level = command.LevelUnassigned
+	}
+	for i := range outcomes {
+		o := &outcomes[i]
+		if o.Unassigned = o.Unassigned && unassigned; !timed {
+			o.Decided = 0
+		}
+	}
+	return level
 }
 
 // checkOutcome names everything wrong with one outcome. Whether its type exists

@@ -143,7 +143,10 @@ func (l *Life) Alerts(model string, now decision.Time) []Alert {
 		if c.name == RuleResponsesDrop {
 			shown = 100 * value
 		}
-		add(c.name, value, since.Start(), c.format, shown)
+		a := add(c.name, value, since.Start(), c.format, shown)
+		if c.name == RuleOneClass && l.sum(today-weekDays+1, today).Positives > 0 {
+			a.Message += "; report the noes, or rank with score-offer-set and set learningConfig.reward.silence to negative: score and score-batch record no silence"
+		}
 	}
 	if now-l.DriftsAt <= driftsGoodFor*decision.Time(millisecondsADay) {
 		for i := range l.Drifts[:min(len(l.Drifts), alertsPerInputs)] {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -227,5 +228,16 @@ func TestAnAlertThatIsAboutToCloseSaysSo(t *testing.T) {
 	}
 	if got := l.Current([]Alert{a}, noon)[0]; got.Closing {
 		t.Errorf("its rule is broken again: got %+v, want it as it was", got)
+	}
+}
+
+func TestOnlyYesesNameTheLikelyCause(t *testing.T) {
+	for positives, want := range map[uint64]bool{0: false, 200: true} {
+		b := NewStore()
+		week(b, 0, 1, Delta{Responses: 200, ResponsePositives: positives})
+		alerts := b.Life("t", "m").Alerts("m", noon)
+		if len(alerts) != 1 || strings.Contains(alerts[0].Message, "score-offer-set") != want {
+			t.Errorf("%d yeses: got %+v, want one alert that names score-offer-set: %v", positives, alerts, want)
+		}
 	}
 }

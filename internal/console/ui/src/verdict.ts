@@ -148,7 +148,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
     };
   }
   if (r.answers?.warning) {
-    return { answer: "Not decided: one variant has more than its share of the answers", text: "If answers of the others get lost, or only their noes, repair that and start a new test. If its customers just answer more often, let it run.", decided: false, broken: !over };
+    return { answer: "Not decided: one variant has more than its share of the answers", text: "If answers of the others get lost, or only their noes, or if it gets answers from outside the test, repair that and start a new test. If its customers just answer more often, let it run.", decided: false, broken: !over };
   }
   if (!e.startedAt) return { answer: "Not started", text: over ? "Nobody took part." : "Nobody takes part yet.", decided: false };
   const early = r.variants.some((v: any) => v.variant !== "__holdout__" && v.insufficientData);

@@ -12,7 +12,7 @@ type TrainingMetrics struct {
 	SampleCount  int     `json:"sampleCount"`
 	PositiveRate float64 `json:"positiveRate"`
 	// Calibration is the mean score by the positive rate: 1 for scores that are as high
-	// as the outcomes.
+	// as the outcomes. Of a calibrated bayesian model it is near 1 by construction.
 	Calibration float64 `json:"calibration"`
 	// Unjoined is how many answers the training left out because their decisions were not remembered.
 	Unjoined int `json:"unjoined,omitempty"`

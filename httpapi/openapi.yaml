@@ -6377,7 +6377,7 @@ components:
         brier: {type: number, format: double}
         sampleCount: {type: integer, format: int64, description: "rows that were measured: of a holdout, only those held out"}
         positiveRate: {type: number, format: double}
-        calibration: {type: number, format: double, description: "mean score by positive rate: 1 for scores as high as the outcomes"}
+        calibration: {type: number, format: double, description: "mean score by positive rate: 1 for scores as high as the outcomes. Of a calibrated `bayesian` it is near 1 by construction"}
         unjoined: {type: integer, format: int64, description: "answers that the training left out because their decisions were not remembered, mostly as they came after the reward window; absent for 0"}
         ignoredSilence: {type: integer, format: int64, description: "recorded silent decisions that the model did not learn, as it has `silence: ignore`; its scores and these metrics are then of reported answers alone; absent for 0"}
         warnings: {type: array, items: {type: string}, description: "for people: why scores may be wrong although the metrics look good, and what to change; absent if there are none"}

@@ -43,7 +43,8 @@ var may = map[string][]string{
 	"internal/simulator": {"internal/decision"},
 	// Pure rules about models; the engine applies them.
 	"internal/evidence":    {"internal/decision", "internal/learn", "internal/learn/arms", "internal/learn/encode", "internal/wire"},
-	"internal/experiment":  {"internal/decision", "internal/learn", "internal/learn/encode", "internal/wire"},
+	"internal/daycheck":    {},
+	"internal/experiment":  {"internal/daycheck", "internal/decision", "internal/learn", "internal/learn/encode", "internal/wire"},
 	"internal/evolve":      {"internal/decision", "internal/learn/encode"},
 	"internal/audit":       {"internal/decision", "internal/jsontext", "internal/stored", "internal/wire"},
 	"internal/event":       {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/wire"},
@@ -67,7 +68,7 @@ var may = map[string][]string{
 	"internal/objectstore":         {"internal/durable"}, // directories and buckets
 	"internal/objectstore/":        {},
 	"internal/warehouse/":          {"internal/parquetcheck", "internal/attribution", "internal/decision", "internal/endpoint", "internal/warehouse"},
-	"internal/optimization":        {"internal/attribution", "internal/decision", "internal/factorial", "internal/factorial/posterior", "internal/stored", "internal/wire"},
+	"internal/optimization":        {"internal/attribution", "internal/daycheck", "internal/decision", "internal/factorial", "internal/factorial/posterior", "internal/stored", "internal/wire"},
 	"internal/warehouse":           {"internal/attribution", "internal/decision", "internal/factorial"},
 	"snapshot":                     {"internal/decision"},
 	"cluster":                      {"cluster/", "internal/certificate", "internal/decision", "internal/wire", "snapshot"},

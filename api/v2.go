@@ -71,10 +71,20 @@ type Optimization struct {
 
 // Winner is what an optimization serves when it is completed, by its last training.
 type Winner struct {
-	Number   int     `json:"variant_number,omitempty"` // 0: the contexts have different winners
-	ProbBest float64 `json:"prob_best"`                // the chance that a visitor's winner is the best variant
-	Warning  bool    `json:"warning"`                  // it is not shown to be best
+	Number   int                `json:"variant_number,omitempty"` // 0: the contexts have different winners
+	ProbBest float64            `json:"prob_best"`                // the chance that a visitor's winner is the best variant
+	Warning  bool               `json:"warning"`                  // it is not shown to be best
+	Reason   string             `json:"reason,omitempty"`         // of the warning
+	Days     *WinnerDaysWarning `json:"days_warning,omitempty"`   // with the reason WinnerDays
+	Contexts []ContextWinner    `json:"contexts,omitempty"`       // if Number is 0: the 20 that were seen most
 }
+
+// The reasons of a Winner's warning. It has the first one that applies.
+const (
+	WinnerDays   = "days"         // some days contradict it
+	WinnerLate   = "late_rewards" // many rewards came after the conversion window
+	WinnerChance = "chance"       // it may lead by chance
+)
 
 func (w *Winner) String() string {
 	who := "by context"
@@ -82,10 +92,49 @@ func (w *Winner) String() string {
 		who = fmt.Sprint("variant ", w.Number)
 	}
 	text := fmt.Sprintf("%s, best with a chance of %.3f", who, w.ProbBest)
-	if w.Warning {
-		text += ". It is NOT SHOWN TO BE BEST: another variant may bring more. A live optimization goes on learning"
+	why := "another variant may bring more. A live optimization goes on learning"
+	switch {
+	case !w.Warning:
+		return text
+	case w.Days != nil:
+		why = w.Days.String()
+	case w.Reason == WinnerLate:
+		why = "many rewards came after the conversion window, and do not count"
 	}
-	return text
+	return text + ". It is NOT SHOWN TO BE BEST: " + why
+}
+
+// ContextWinner is the winner in one context.
+type ContextWinner struct {
+	Context  map[string]any `json:"context"` // without the factors that are unknown
+	Share    float64        `json:"share"`   // of the exposures
+	Number   int            `json:"variant_number"`
+	ProbBest float64        `json:"prob_best"`
+}
+
+// WinnerDaysWarning names the days that put a winner in doubt.
+type WinnerDaysWarning struct {
+	Reason string      `json:"reason"` // DaysBehind or DaysFell
+	From   Date        `json:"from"`
+	To     Date        `json:"to"`     // included
+	Leader RatesOfDays `json:"leader"` // the winner
+	Rival  RatesOfDays `json:"rival"`
+}
+
+// String says what was found, and what to do.
+func (w *WinnerDaysWarning) String() string {
+	found := fmt.Sprintf("variant %d is behind variant %d: %.4f against %.4f", w.Leader.Number, w.Rival.Number, w.Leader.Rate, w.Rival.Rate)
+	if w.Reason == DaysFell {
+		found = fmt.Sprintf("variant %d has %.4f, and %.4f on its other days", w.Rival.Number, w.Rival.Rate, w.Rival.OtherRate)
+	}
+	return fmt.Sprintf("from %s to %s %s. Check that the rewards of both arrive, and train again. If the warning stays, make a new optimization", w.From, w.To, found)
+}
+
+// RatesOfDays is what an exposure of a variant brought on the days of a warning.
+type RatesOfDays struct {
+	Number    int     `json:"variant_number"`
+	Rate      float64 `json:"rate"`
+	OtherRate float64 `json:"other_rate"` // on the other days; 0 without any
 }
 
 // OptimizationSummary is the result of the last training.

@@ -5093,7 +5093,36 @@ components:
       properties:
         variant_number: {type: integer, format: int64, minimum: 1, description: "absent: the contexts have different winners"}
         prob_best: {type: number, format: double, minimum: 0, maximum: 1, description: "the chance that a visitor's winner is the best variant, over the contexts as they were seen"}
-        warning: {type: boolean, description: "it is not shown to be best: prob_best is 0.99 or less, or the winner of a mab has no conversion"}
+        warning: {type: boolean, description: "it is not shown to be best; reason says why"}
+        reason: {type: string, enum: [days, late_rewards, chance], description: "of the warning, the first that applies. days: see days_warning. late_rewards: the results have late_rewards.warning. chance: prob_best is 0.99 or less, or the winner of a mab has no conversion"}
+        days_warning: {$ref: "#/components/schemas/V2DaysWarning"}
+        contexts: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/V2ContextWinner"}, description: "the contexts that were seen most; absent if there is a variant_number"}
+    V2ContextWinner:
+      type: object
+      required: [context, share, variant_number, prob_best]
+      properties:
+        context: {type: object, additionalProperties: true, description: "levels by their factors' names, without those that are unknown"}
+        share: {type: number, format: double, description: of the exposures that the training knew}
+        variant_number: {type: integer, format: int64, minimum: 1}
+        prob_best: {type: number, format: double, minimum: 0, maximum: 1, description: the chance that it is the best variant in this context}
+    V2DaysWarning:
+      type: object
+      description: "days that put a winner in doubt, by all exposures so far; absent if there are none, and where the observations are in a warehouse. The leader is a winner of the last training. In a cmab the rates are those of the contexts in which it wins"
+      required: [reason, from, to, leader, rival]
+      properties:
+        reason: {type: string, enum: [leader_behind, rival_fell], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its rewards got lost, and the other days do not show that the leader is better"}
+        from: {type: string, format: date}
+        to: {type: string, format: date, description: included}
+        leader: {$ref: "#/components/schemas/V2RatesOfDays"}
+        rival: {$ref: "#/components/schemas/V2RatesOfDays"}
+    V2RatesOfDays:
+      type: object
+      description: "what an exposure of a variant brought. Each day has the same weight for leader and rival"
+      required: [variant_number, rate, other_rate]
+      properties:
+        variant_number: {type: integer, format: int64, minimum: 1}
+        rate: {type: number, format: double, description: on the days of the warning}
+        other_rate: {type: number, format: double, description: "on the other days; 0 without any"}
     V2OptimizationList:
       type: object
       required: [optimizations, total, meta]

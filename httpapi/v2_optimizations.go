@@ -12,7 +12,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/optimizations"
-	"github.com/praetor-engine/praetor/internal/factorial/posterior"
 	"github.com/praetor-engine/praetor/internal/optimization"
 )
 
@@ -27,10 +26,6 @@ type optimizationAnswer struct {
 	CreatedAt   timeV2                   `json:"created_at"`
 	UpdatedAt   timeV2                   `json:"updated_at"`
 	Winner      *api.Winner              `json:"winner,omitempty"`
-}
-
-func answerOfVerdict(v posterior.Verdict) *api.Winner {
-	return &api.Winner{Number: v.Variant + 1, ProbBest: v.ProbBest, Warning: !v.Shown}
 }
 
 func answerOfOptimization(d *optimizations.Detail) *optimizationAnswer {
@@ -142,9 +137,10 @@ func (s *Server) replyOptimization(rq *request, status int, d *optimizations.Det
 	}
 	rq.wrote(receipt)
 	answer := answerOfOptimization(d)
-	if d.Status == optimization.Completed {
-		if v, ok := s.engine.Optimizations.Verdict(rq.tenant(), d.ID); ok {
-			answer.Winner = answerOfVerdict(v)
+	if d.Status == optimization.Completed && d.Model.Status != optimization.ModelArchived {
+		// The change is made, so a fault of the model must not fail the answer.
+		if r, err := s.engine.Optimizations.Results(rq.ctx, rq.tenant(), d.ID); err == nil && r.Trained != nil {
+			answer.Winner = answerOfWinner(&r)
 		}
 	}
 	return rq.replyV2(status, answer)
@@ -210,7 +206,7 @@ func (s *Server) optimizationResults(rq *request) error {
 		answer.Days = dayResults(&r, s.clusterTime())
 	}
 	if r.Trained != nil {
-		answer.Winner, answer.Importance = answerOfVerdict(r.Trained.Verdict()), map[string]float64{}
+		answer.Winner, answer.Importance = answerOfWinner(&r), map[string]float64{}
 		for f, share := range r.Trained.FactorImportance() {
 			answer.Importance[r.Plan.Space.Design[f].Name] = share
 		}

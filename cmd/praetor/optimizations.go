@@ -256,6 +256,9 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 	}
 	if r.Winner != nil {
 		fmt.Fprintf(w, "\nwinner       %s\n", r.Winner)
+		for _, c := range r.Winner.Contexts {
+			fmt.Fprintf(w, "             variant %d for %s, with a chance of %.3f\n", c.Number, cmp.Or(combination(c.Context), "an unknown context"), c.ProbBest)
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Importance)) {
 		fmt.Fprintf(w, "\nimportance   %s %.4f", name, r.Importance[name])

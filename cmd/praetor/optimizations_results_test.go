@@ -22,7 +22,11 @@ func TestResultsOfAnOptimizationNameItsReward(t *testing.T) {
 func TestResultsWarnOfAWinnerThatIsNotShownToBeBest(t *testing.T) {
 	for want, winner := range map[string]api.Winner{
 		"variant 3, best with a chance of 0.480. It is NOT SHOWN": {Number: 3, ProbBest: 0.48, Warning: true},
-		"by context, best with a chance of 0.995\n":               {ProbBest: 0.995},
+		"variant 2 is behind variant 1: 0.1000 against 0.2000": {Number: 2, Warning: true, Days: &api.WinnerDaysWarning{
+			Leader: api.RatesOfDays{Number: 2, Rate: 0.1}, Rival: api.RatesOfDays{Number: 1, Rate: 0.2},
+		}},
+		"variant 2 for device=phone":                {Contexts: []api.ContextWinner{{Context: map[string]any{"device": "phone"}, Number: 2}}},
+		"by context, best with a chance of 0.995\n": {ProbBest: 0.995},
 	} {
 		var out strings.Builder
 		err := printOptimizationResults(&out, &api.Optimization{}, &api.OptimizationResults{Winner: &winner})

@@ -80,8 +80,8 @@ func (k timed) compare(o timed) int {
 }
 
 // forgotten returns the exposures that were counted and are not remembered. They are by day where
-// that is known: the counts by day have no contexts.
-func (t *Table) forgotten() map[timed]*counts {
+// that is known: the counts by day have no contexts. With pooled, all are in cell 0, and so by day.
+func (t *Table) forgotten(pooled bool) map[timed]*counts {
 	var rest map[timed]*counts
 	turn := firstTurn // as long as nobody returns
 	for k := range t.visits.timed {
@@ -91,6 +91,9 @@ func (t *Table) forgotten() map[timed]*counts {
 		}
 	}
 	at := func(p place, slot int64) *counts {
+		if pooled {
+			p.cell = 0
+		}
 		return entry(&rest, timed{class{place{variant: p.variant, cell: p.cell}, maxWeight}, moment{slot, mature}, turn})
 	}
 	least, most := uint64(math.MaxUint64), uint64(0)
@@ -98,7 +101,7 @@ func (t *Table) forgotten() map[timed]*counts {
 		at(p, undated).add(*c)
 		least, most = min(least, p.cell), max(most, p.cell)
 	}
-	byDay := t.days != nil && least == most
+	byDay := t.days != nil && (pooled || least == most)
 	if byDay {
 		for d, c := range t.days.counts {
 			p := place{variant: d.variant, cell: least}
@@ -126,7 +129,7 @@ func (t *Table) series(observed []factorial.Observed) []factorial.Series {
 	for i, o := range observed {
 		index[place{variant: uint16(o.Variant), cell: o.Cell}] = i
 	}
-	all, share, unit := t.forgotten(), t.shares(), t.rules.unit()
+	all, share, unit := t.forgotten(false), t.shares(), t.rules.unit()
 	for k, c := range t.visits.timed {
 		entry(&all, k).add(*c)
 	}

@@ -41,15 +41,6 @@ func (s *Optimizations) State(tenant, modelID string) (State, error) {
 	return state, nil
 }
 
-// Verdict judges the winner of an optimization's last training; ok is false without one.
-func (s *Optimizations) Verdict(tenant, id string) (v posterior.Verdict, ok bool) {
-	o, err := s.Optimizer(tenant, id)
-	if err != nil || o.view.Trained == nil {
-		return v, false
-	}
-	return o.view.Trained.Verdict(), true
-}
-
 // VariantCount is what was seen of a variant.
 type VariantCount struct {
 	Exposures uint64
@@ -70,6 +61,8 @@ type Results struct {
 	// Days are what the exposures of each day brought, ascending; nil where the observations
 	// come from elsewhere.
 	Days []OfDay
+	// Doubt is nil unless some days contradict a winner of the last training.
+	Doubt *optimization.Doubt
 }
 
 // OfDay is what the exposures of a variant on one day brought.
@@ -115,6 +108,9 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 		}
 		r.Lift, r.Immature, r.Days = seen.Table.Lift(d.HoldoutPercentage), seen.Table.Immature(), seen.Table.Days()
 		r.NoLift, r.Late, r.Early = r.Lift.Reason(seen.Table.Visitors(true)), seen.Table.Late(), seen.Table.Early()
+		if r.Trained != nil {
+			r.Doubt = rt.Plan.CheckDays(r.Trained, seen.Table)
+		}
 	}
 	return r, nil
 }

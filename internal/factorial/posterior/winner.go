@@ -1,7 +1,9 @@
 package posterior
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/factorial"
 )
@@ -64,4 +66,30 @@ func (t *Trained) Verdict() Verdict {
 	onlyByPrior := t.model == MAB && t.reward == Bool && t.variants[t.winners[0]].Rewards == 0
 	v.Shown = v.ProbBest > shownBest && !onlyByPrior
 	return v
+}
+
+// ContextWinner is the winner in one context.
+type ContextWinner struct {
+	Cell     uint64
+	Share    float64 // of the exposures
+	Variant  int
+	ProbBest float64
+}
+
+// ContextWinners returns the winners of at most so many contexts, those seen most first.
+func (t *Trained) ContextWinners(most int) (all []ContextWinner) {
+	for r, winner := range t.winners {
+		cell := uint64(r)
+		if t.cells != nil {
+			if r == len(t.cells) { // the row of all other cells
+				break
+			}
+			cell = t.cells[r]
+		}
+		if row := &t.rows[r]; row.share > 0 {
+			all = append(all, ContextWinner{cell, row.share, int(winner), row.chance(int(winner))})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b ContextWinner) int { return cmp.Compare(b.Share, a.Share) })
+	return all[:min(len(all), most)]
 }

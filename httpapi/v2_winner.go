@@ -1,0 +1,54 @@
+package httpapi
+
+import (
+	"github.com/praetor-engine/praetor/api"
+	"github.com/praetor-engine/praetor/internal/engine/optimizations"
+	"github.com/praetor-engine/praetor/internal/factorial"
+	"github.com/praetor-engine/praetor/internal/optimization"
+)
+
+// maxContextWinners bounds the contexts that an answer lists.
+const maxContextWinners = 20
+
+// answerOfWinner needs results with a training.
+func answerOfWinner(r *optimizations.Results) *api.Winner {
+	v := r.Trained.Verdict()
+	w := &api.Winner{Number: v.Variant + 1, ProbBest: v.ProbBest}
+	switch {
+	case r.Doubt != nil:
+		w.Reason, w.Days = api.WinnerDays, answerOfDoubt(r.Doubt)
+	case r.Late.Many():
+		w.Reason = api.WinnerLate
+	case !v.Shown:
+		w.Reason = api.WinnerChance
+	}
+	w.Warning = w.Reason != ""
+	if w.Number == 0 {
+		for _, c := range r.Trained.ContextWinners(maxContextWinners) {
+			w.Contexts = append(w.Contexts, api.ContextWinner{Context: contextOf(r.Plan.Space, c.Cell), Share: c.Share, Number: c.Variant + 1, ProbBest: c.ProbBest})
+		}
+	}
+	return w
+}
+
+func answerOfDoubt(d *optimization.Doubt) *api.WinnerDaysWarning {
+	rates := func(r optimization.Rates) api.RatesOfDays {
+		return api.RatesOfDays{Number: r.Variant + 1, Rate: r.Rate, OtherRate: r.Other}
+	}
+	w := &api.WinnerDaysWarning{Reason: api.DaysFell, From: d.From, To: d.To, Leader: rates(d.Leader), Rival: rates(d.Rival)}
+	if d.Behind {
+		w.Reason = api.DaysBehind
+	}
+	return w
+}
+
+// contextOf returns the levels that are known in a cell.
+func contextOf(s *factorial.Space, cell uint64) map[string]any {
+	context := map[string]any{}
+	for i, f := range s.Context {
+		if level := s.CellLevel(cell, i); level < len(f.Levels) {
+			context[f.Name] = f.Levels[level]
+		}
+	}
+	return context
+}

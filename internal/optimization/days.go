@@ -1,0 +1,130 @@
+package optimization
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/praetor-engine/praetor/internal/attribution"
+	"github.com/praetor-engine/praetor/internal/daycheck"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/factorial/posterior"
+)
+
+// shownErrors is the lead, in standard errors, by which days show a winner without the doubtful ones.
+const shownErrors = 3
+
+// Doubt names days that put a winner in doubt. Its rates are mean rewards of an exposure.
+type Doubt struct {
+	Behind        bool          // see daycheck.Doubt
+	From, To      decision.Date // both included
+	Leader, Rival Rates
+}
+
+// Rates are those of a variant on the days of a doubt, and on the other days.
+type Rates struct {
+	Variant     int
+	Rate, Other float64
+}
+
+// CheckDays compares each winner of a training with the other variants, day by day, in the contexts
+// in which it wins. It returns the clearest doubt, or nil.
+// Cost: O(days²) for each pair of a winner and a rival, of the days on which both were shown.
+func (p *Plan) CheckDays(trained *posterior.Trained, table *attribution.Table) (clearest *Doubt) {
+	duels, errors := p.duels(trained, table), 0.0
+	for _, x := range duels {
+		unit := x.unit()
+		if unit == 0 { // neither brought anything
+			continue
+		}
+		// An empty oldest day lets the leader be behind on all days, as the winner of an old training can be.
+		pair := daycheck.Pair{Leader: x.leader.scaled(unit), Rival: x.rival.scaled(unit), Rivals: len(duels), Shows: shows}
+		if d, found := pair.Check(); found && d.Errors > errors {
+			last := len(x.leader.days) - 1
+			errors, clearest = d.Errors, &Doubt{
+				Behind: d.Behind, From: x.dates[min(d.End-1, last)], To: x.dates[d.First],
+				Leader: x.leader.rates(d.Leader, unit), Rival: x.rival.rates(d.Rival, unit),
+			}
+		}
+	}
+	return clearest
+}
+
+func shows(leader, rival daycheck.Count) bool { return daycheck.Lead(leader, rival) > shownErrors }
+
+// duel is what a winner and a rival brought on the days on which both were shown, the newest first.
+type duel struct {
+	dates         []decision.Date
+	leader, rival side
+}
+
+type side struct {
+	variant    int
+	days       []daycheck.Count
+	sum, sumSq float64
+}
+
+// duels matches the winners with their rivals among peers. A bandit moves traffic, so both get the same
+// weight there, n₁n₂/(n₁+n₂) (N. Mantel, W. Haenszel, Journal of the National Cancer Institute 22, 1959).
+func (p *Plan) duels(trained *posterior.Trained, table *attribution.Table) (all []*duel) {
+	known := map[[2]int]*duel{}
+	for _, peers := range table.Peers(p.Model == posterior.MAB) {
+		winner := trained.Winner(peers.Cell)
+		at, shown := slices.BinarySearchFunc(peers.Variants, winner, func(v attribution.OfPeers, w int) int { return cmp.Compare(v.Variant, w) })
+		if !shown {
+			continue
+		}
+		for _, b := range peers.Variants {
+			a := peers.Variants[at]
+			if b.Variant == winner || a.Trials <= 0 || b.Trials <= 0 || p.Space.Excluded(b.Variant) {
+				continue
+			}
+			x := known[[2]int{winner, b.Variant}]
+			if x == nil {
+				x = &duel{leader: side{variant: winner}, rival: side{variant: b.Variant}}
+				known[[2]int{winner, b.Variant}], all = x, append(all, x)
+			}
+			if n := len(x.dates); n == 0 || x.dates[n-1] != peers.Date {
+				x.dates = append(x.dates, peers.Date)
+			}
+			if len(x.dates) <= attribution.MaxDays {
+				weight := a.Trials * b.Trials / (a.Trials + b.Trials)
+				x.leader.add(len(x.dates)-1, a, weight)
+				x.rival.add(len(x.dates)-1, b, weight)
+			}
+		}
+	}
+	return all
+}
+
+func (s *side) add(day int, v attribution.OfPeers, weight float64) {
+	if day == len(s.days) {
+		s.days = append(s.days, daycheck.Count{})
+	}
+	each := weight / v.Trials
+	s.days[day] = s.days[day].Plus(daycheck.Count{Trials: weight, Positives: each * v.Sum, Spread: each * weight * v.Effect})
+	s.sum, s.sumSq = s.sum+v.Sum, s.sumSq+v.SumSq
+}
+
+// unit returns the amount that counts as one positive trial: Σy²/Σy, of the side where that is larger.
+// In this unit amounts with the mean m have the variance m(1−m), as boolean rewards have. For these it is 1.
+func (x *duel) unit() (unit float64) {
+	for _, s := range []*side{&x.leader, &x.rival} {
+		if s.sum > 0 {
+			unit = max(unit, s.sumSq/s.sum)
+		}
+	}
+	return unit
+}
+
+// scaled returns the days in a unit, and an empty one before them.
+func (s *side) scaled(unit float64) []daycheck.Count {
+	days := append(slices.Clone(s.days), daycheck.Count{})
+	for i := range days {
+		days[i].Positives /= unit
+	}
+	return days
+}
+
+func (s *side) rates(c daycheck.Split, unit float64) Rates {
+	return Rates{s.variant, unit * c.Inside.Rate(), unit * c.Outside.Rate()}
+}

@@ -85,7 +85,7 @@ state("ending trains first, or says that the winner is an old one", async ({ pag
   await visits(10, "a");
   await api("POST", `v2/models/${o.model_id}/train`, {});
   await visits(100, "b");
-  await says(`tests/${o.id}`, /Lift not measured\n/);
+  await says(`tests/${o.id}`, /headline a leads, but is behind/, /train again/);
   await click("End the test");
   await page.getByLabel("Train first").uncheck();
   await says("", /which knew 10 visits/);
@@ -114,6 +114,46 @@ state("ending asks again if the winner is not shown to be best", async ({ page, 
   assert.equal((await api("GET", `v2/optimizations/${o.id}`)).status, "live");
   await click("End it all the same");
   await says("", /now get headline b/, /not shown to be best/);
+});
+
+/** A trained optimization without a holdout. Each group is [days ago, headline, visitors, orders, device]. */
+async function imported(api, model_type, groups) {
+  const o = await api("POST", "v2/optimizations", { name: "Page", model_type, holdout_percentage: 0, training_data_config: {
+    design_factors: [{ name: "headline", dtype: "str", levels: ["a", "b"] }], context_factors: [{ name: "device", dtype: "str", levels: ["phone", "desk"] }],
+    reward: { name: "order", type: "bool" }, attribution: { type: "last_touch", conversion_window_hours: 24 },
+  } });
+  const visits = groups.flatMap(([ago, headline, n, orders, device], g) => Array.from({ length: n }, (_, i) => (
+    { anonymous_id: `v${g}-${i}`, timestamp: new Date(Date.now() - ago * 86400e3).toISOString(), variant: { headline }, context: device && { device }, ordered: i < orders })));
+  await api("POST", "v2/ingest/exposures", { events: visits.map(({ ordered, ...e }) => ({ ...e, optimization_id: o.id })) });
+  await api("POST", "v2/ingest/rewards", { events: visits.filter((e) => e.ordered).map(({ anonymous_id, timestamp }) => ({ anonymous_id, timestamp, name: "order" })) });
+  await api("POST", `v2/models/${o.model_id}/train`, {});
+  return o;
+}
+
+state("a winner that the last days contradict is not called best", async ({ api, says, click }) => {
+  const o = await imported(api, "mab", [[4, "a", 150, 30], [4, "b", 150, 130], [3, "a", 100, 30], [3, "b", 100, 2]]);
+  await says("today", /Needs attention\s+Page\s+Not decided: headline b leads, but is behind/);
+  assert.doesNotMatch(await says(`tests/${o.id}`, /headline b had 2\.0\s%, and headline a 30\.0\s%/), /is best/);
+  await click("End the test");
+  await click("Train and end the test");
+  await says("", /not shown to be best: headline b leads, but is behind/, /still runs/);
+  await click("End it all the same");
+  await says(`tests/${(await imported(api, "mab", [[3, "a", 490, 2], [3, "b", 10, 0]])).id}`, /The winner is headline a/, /headline b is higher because less is known/);
+});
+
+state("opposite winners by context are a difference", async ({ page, api, says }) => {
+  const o = await imported(api, "cmab", [[3, "a", 120, 80, "desk"], [3, "b", 120, 20, "desk"], [3, "a", 120, 20, "phone"], [3, "b", 120, 80, "phone"]]);
+  await says("today", /To decide\s+Page\s+Each group of visitors has its winner/);
+  assert.doesNotMatch(await says(`tests/${o.id}`, /the winner depends on device/, /device desk\t50\.0\s%\theadline a/), /no difference|Chance may explain/);
+  const path = `v2/optimizations/${o.id}/results`, json = await api("GET", path);
+  await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
+  const then = async (change, ...patterns) => { change(); await page.reload(); return says("", ...patterns); };
+  await then(() => Object.assign(json.measured_lift, { lift_percent: -42, se: 3, p_value: 0 }), /Worse than the baseline by 42\.0\s% so far, but/, /Trying worse variants/);
+  await then(() => Object.assign(json.winner, { warning: true, reason: "late_rewards" }), /late rewards could change which is best/);
+  await then(() => (json.variants[0].exposures += 2000), /It knew 480 of 2\s480 visits/);
+  const day = (date, conversions) => ({ date, treated: { exposures: 200, conversions }, holdout: { exposures: 0 }, variants: [{ number: 1, exposures: 200, conversions }] });
+  await then(() => (json.days = [day("2026-01-02", 0), day("2026-01-01", 40)]), /No reward for visits after 1 Jan/);
+  await then(() => json.variants.forEach((v) => (v.conversions = 0)), /No reward has arrived/);
 });
 
 state("equal variants have no best one and no important factor", async ({ api, says }) => {
@@ -150,7 +190,7 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
   await api("POST", `v2/models/${o.model_id}/train`, {});
   const json = await api("GET", path);
   Object.assign(json.measured_lift, { lift_percent: 25, se: 10, ci_lower: 5.4, ci_upper: 44.6, p_value: 0.0124 });
-  json.days = [-5, 30].map((mean, i) => ({ date: `2026-01-0${2 - i}`, treated: { exposures: 100, conversions: 100 * mean }, holdout: { exposures: 100, conversions: 1000 } }));
+  json.days = [-5, 30].map((mean, i) => ({ date: `2026-01-0${2 - i}`, treated: { exposures: 100, conversions: 100 * mean }, holdout: { exposures: 100, conversions: 1000 }, variants: [] }));
   await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
   assert.doesNotMatch(await says(`tests/${o.id}`, /No difference shown yet/, /−3\.9 to \+62\.6\s% \(99\.9/, /Reward per visit\t/, /Reward per visit by day/, /−5\.00/), /\d{4}(\.\d)?\s%/);
   await says("tests", /No difference shown yet/);

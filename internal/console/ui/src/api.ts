@@ -124,7 +124,7 @@ async function load(path: string, entry: Entry): Promise<void> {
   do {
     entry.repeat = false;
     try {
-      entry.data = path.startsWith("+") ? await all(path.slice(1)) : await call("GET", path);
+      entry.data = path.startsWith("+") ? await all(path.slice(1)) : await call("GET", path.replace(costly, ""));
       entry.error = undefined;
       entry.loadedAt = Date.now();
     } catch (e) {
@@ -161,8 +161,8 @@ export function useGets<T = any>(paths: string[]): Resource<T>[] {
   return entries.map((e, i) => ({ data: e.data, error: e.error, again: () => { void load(paths[i], e); } }));
 }
 
-/** These results cost the node a look at every visitor, and lists ask for many of them. */
-const costly = /^v2\/.*\/results$/, costlyEveryMs = 300e3;
+/** A path with a ~ before it is read again less often. */
+const costly = /^~/, costlyEveryMs = 300e3;
 
 /** Loads again what is on the page. */
 export function refresh(): void {

@@ -6,7 +6,7 @@ import { Interval, Lines, niceMax, Scale } from "./chart";
 import { ago, amount, day, field, list, num, pct, plural } from "./format";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
 import { apart } from "./stats";
-import { finding, trainsItself } from "./verdict";
+import { describe, doubtfulDays, finding, named, outdated, trainsItself, visitsOf } from "./verdict";
 
 export function Optimization({ id }: { id: string }) {
   const path = `v2/optimizations/${id}`;
@@ -15,20 +15,26 @@ export function Optimization({ id }: { id: string }) {
   if (!o) return optimization.error ? <Problem error={optimization.error} again={optimization.again} /> : <Waiting />;
   const verdict = r && finding(o, r), numeric = o.training_data_config.reward.type === "numeric";
   // Of equal variants one leads too, and the shares of the factors always add up to all.
-  const differ = !!o.summary && !!r && (verdict.decided || apart(r.variants.filter((v: any) => v.expected_reward_mean != null).map(expected)));
-  const best = differ ? r.variants.find((v: any) => v.prob_best > 0.99) : undefined;
+  const w = r?.winner, groups: any[] = w?.contexts ?? [], sure = groups.filter((c) => c.prob_best > 1 - 0.005 / groups.length);
+  const byGroup = !!w && !w.variant_number && (!w.warning || new Set(sure.map((c) => c.variant_number)).size > 1);
+  const differ = !!o.summary && !!r && (verdict.decided || byGroup || sure.length > 0 || apart(r.variants.filter((v: any) => v.expected_reward_mean != null).map(expected)));
+  const best = differ && w && !w.warning ? r.variants.find((v: any) => v.number === w.variant_number) : undefined;
+  const doubted = w?.days_warning ? "some days put the winner in doubt" : w?.reason === "late_rewards" ? "late rewards could change which is best" : "";
+  const untried = o.model_type === "mab" && !numeric && w && r.variants.find((v: any) => v.prob_best > w.prob_best && v.exposures < r.variants.find((x: any) => x.number === w.variant_number).exposures);
   const context = o.model_type === "cmab" ? list((o.training_data_config.context_factors ?? []).map((f: any) => field(f.name))) : "";
   return (
     <div>
       <p class="back"><a href="#/tests">Tests</a></p>
       <Answer sub={<span><strong>{o.name}</strong><br />An optimization, {o.status}. {r && <span class="ink">{served(o, r)}</span>} {verdict?.text}</span>} actions={<Actions of={o} path={path} results={r} />}>{verdict?.answer ?? o.name}</Answer>
       {o.model_status === "failed" && model?.error && <p class="problem">Its last training failed: {model.error}</p>}
-      <Panel title="Variants" note={o.summary && r && (!differ ? "no difference between them is shown" : best ? `${describe(best.variant)} is best` : context ? "none is surely best for all visitors" : "none is surely best")} of={results}>{(d) => <div>
+      <Panel title="Variants" note={o.summary && r && (doubted || (!differ ? "no difference between them is shown" : best ? `${describe(best.variant)} ${outdated(o, r) ? `was best in the first ${plural(o.summary.exposures, "visit")}` : "is best"}` : byGroup ? `the winner depends on ${context}` : context ? "none is surely best for all visitors" : "none is surely best"))} of={results}>{(d) => <div>
         <Combinations of={o} variants={d.variants} numeric={numeric} best={best} />
-        {o.summary && !differ && <p class="quiet">Chance may explain which variant leads. One leads, and gets more visitors, even if all are equal.</p>}
+        {o.summary && !differ && !doubted && <p class="quiet">Chance may explain which variant leads. One leads, and gets more visitors, even if all are equal.</p>}
+        {untried && <p class="quiet">The winner is {named(d, w.variant_number)}, by its rate and its number of visits. The chance of {describe(untried.variant)} is higher because less is known of it.</p>}
         {o.summary && context && <p class="quiet">It chooses by {context}, so each group of visitors may have its own winner. The table is of all groups together. {numeric ? "“Reward per visit”" : "“Rate”"} is of the visitors who got the variant; the range is what it expects if all got it.</p>}
-        {o.summary && model?.trained_at && <p class="quiet">What it expects is from its last training, {ago(model.trained_at)}.{o.status === "live" && !trainsItself(o) && " It does not train by itself."}</p>}
+        {o.summary && model?.trained_at && <p class="quiet">What it expects is from its last training, {ago(model.trained_at)}.{o.summary.exposures < visitsOf(d) && <span class={outdated(o, d) ? "ink" : ""}> It knew {num(o.summary.exposures)} of {plural(visitsOf(d), "visit")}. Only “Shown” and {numeric ? "“Reward per visit”" : "“Rate”"} have all.</span>}{o.status === "live" && !trainsItself(o) && " It does not train by itself."}</p>}
       </div>}</Panel>
+      {differ && groups.length > 0 && <Groups results={r} />}
       {r && <Sides days={r.days ?? []} numeric={numeric} />}
       {differ && Object.keys(r.factor_importance ?? {}).length > 1 && <section><h2>What makes the difference</h2><p>{list(Object.entries<number>(r.factor_importance).sort((a, b) => b[1] - a[1]).map(([name, part]) => `${field(name)} ${pct(part)}`))}</p></section>}
     </div>
@@ -71,7 +77,7 @@ function End({ of: o, path, results, close }: { of: any; path: string; results?:
   if (unsure) {
     return (
       <Dialog title={`End ${o.name}?`} confirm="End it all the same" danger close={close} run={end}>
-        <p role="alert"><strong>{doubt(unsure)}</strong> It is trained now, and still runs. If you end it, it stops looking for a better variant.</p>
+        <p role="alert"><strong>{doubt(o, unsure)}</strong> It is trained now, and still runs. If you end it, it stops looking for a better variant.</p>
       </Dialog>
     );
   }
@@ -81,26 +87,32 @@ function End({ of: o, path, results, close }: { of: any; path: string; results?:
         : trains ? "It learns from all visitors so far. From then on every visitor gets the variant that leads for visitors like them, also if it leads by chance."
         : o.summary ? `Every visitor gets the winner of its last training, which knew ${plural(o.summary.exposures, "visit")}. Later visits may show another winner.`
         : "It is not trained, so it knows no winner. If it has had visitors, train it first. If not, everybody gets the baseline."}</p>
-      {serves && !trains && results?.winner?.warning && <p><strong>{doubt(results)}</strong></p>}
+      {serves && !trains && results?.winner?.warning && <p><strong>{doubt(o, results)}</strong></p>}
       {serves && <label class="inline"><input type="checkbox" checked={trains} onChange={(e) => setWanted(e.currentTarget.checked)} /> Train first</label>}
     </Dialog>
   );
 }
 
 /** What to say of a winner that has a warning. */
-function doubt({ winner, variants }: any): string {
-  const v = variants.find((x: any) => x.number === winner.variant_number);
-  if (!v) return `The winners are not shown to be best: a visitor gets the best variant with a chance of ${pct(winner.prob_best)}.`;
-  return `The winner, ${describe(v.variant)}, is not shown to be best: ${v.conversions ? `its chance is ${pct(winner.prob_best)}` : "it has brought nothing"}.`;
+function doubt(o: any, results: any): string {
+  const { winner, variants } = results, v = variants.find((x: any) => x.number === winner.variant_number);
+  const who = v ? `The winner, ${describe(v.variant)}, is` : "The winners are";
+  if (winner.days_warning) {
+    const said = doubtfulDays(o, results);
+    return `${who} not shown to be best: ${said.found}. ${said.text}`;
+  }
+  if (winner.reason === "late_rewards") return `${who} not shown to be best: many rewards came after the conversion window, and do not count.`;
+  if (!v) return `${who} not shown to be best: a visitor gets the best variant with a chance of ${pct(winner.prob_best)}.`;
+  return `${who} not shown to be best: ${v.conversions ? `its chance is ${pct(winner.prob_best)}` : "it has brought nothing"}.`;
 }
 
 /** What an ended optimization serves, and on how many visits that rests. */
 function served(o: any, results: any): string {
   const variants: any[] = results.variants;
   if (o.status !== "completed" || o.model_status === "archived") return "";
-  const winners = variants.filter((v) => v.weight > 0), visits = variants.reduce((n, v) => n + v.exposures, 0);
-  const what = winners.length === 1 ? `Visitors now get ${describe(winners[0].variant)}${winners[0].number === 1 ? ", the baseline" : ""}.` : "Each group of visitors now gets its own winner: see “Share now”.";
-  return what + (o.summary?.exposures < visits ? ` That is from a training on ${num(o.summary.exposures)} of ${plural(visits, "visit")}.` : "") + (results.winner?.warning ? ` ${doubt(results)}` : "");
+  const winners = variants.filter((v) => v.weight > 0), visits = visitsOf(results);
+  const what = winners.length === 1 ? `Visitors now get ${describe(winners[0].variant)}${winners[0].number === 1 ? ", the baseline" : ""}.` : "Each group of visitors now gets its own winner.";
+  return what + (o.summary?.exposures < visits ? ` That is from a training on ${num(o.summary.exposures)} of ${plural(visits, "visit")}.` : "") + (results.winner?.warning ? ` ${doubt(o, results)}` : "");
 }
 
 /** A training without the bias of the last one would remove it. */
@@ -122,8 +134,17 @@ function Sides({ days, numeric }: { days: any[]; numeric: boolean }) {
   return <section><h2>{title} <small>{days[0].immature ? "the latest days still grow: rewards count on the day of the visit" : "they differ by chance too; judge by the whole"}</small></h2><Lines show={numeric ? amount : pct} min={least < 0 ? -niceMax(-least) : 0} what={title.toLowerCase()} labels={spans.map((s) => (weekly ? "from " : "") + day(s[s.length - 1].date))} lines={lines} /></section>;
 }
 
-const describe = (variant: Record<string, unknown>): string =>
-  Object.entries(variant).map(([name, level]) => (level === true ? field(name) : level === false ? `no ${field(name)}` : `${field(name)} ${level}`)).join(", ");
+/** The winners of the largest groups of visitors. */
+function Groups({ results }: { results: any }) {
+  return (
+    <section><h2>Winners by group</h2><Scroll label="Winners by group"><table>
+      <thead><tr><th scope="col">Group</th><th scope="col" class="n">Of the visits</th><th scope="col">Winner</th><th scope="col" class="n">Chance to be best</th></tr></thead>
+      <tbody>{results.winner.contexts.map((c: any) => (
+        <tr><th scope="row">{describe(c.context) || "unknown"}</th><td class="n">{pct(c.share)}</td><td>{named(results, c.variant_number)}</td><td class="n">{pct(c.prob_best)}</td></tr>
+      ))}</tbody>
+    </table></Scroll></section>
+  );
+}
 
 function Combinations({ of: o, variants: all, numeric, best }: { of: any; variants: any[]; numeric: boolean; best?: any }) {
   const variants = [...all].sort((a, b) => b.exposures - a.exposures).slice(0, 100), show = numeric ? amount : pct;

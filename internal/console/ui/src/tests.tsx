@@ -3,7 +3,7 @@ import { h } from "preact";
 import { useGet, useGets } from "./api";
 import { plural } from "./format";
 import { Answer, Panel, Problem, Scroll, useRows, Waiting, When } from "./parts";
-import { conclusion, finding, mostResults, resultsOf, useNames } from "./verdict";
+import { conclusion, finding, mostResults, resultsOf, resultsOfOptimization, useNames } from "./verdict";
 
 interface Row { id: string; name: string; kind: string; state: string; running: boolean; at: string; item: any }
 
@@ -25,7 +25,7 @@ export function Tests() {
   const results = useGets(begun.map((r) => resultsOf(r.id)));
   const verdicts = new Map(begun.map((r, i) => [r.id, results[i].data ? conclusion(r.item, results[i].data, names) : results[i].error && { answer: results[i].error!.message, decided: false }]));
   const optimized = list.rows.filter((r) => r.kind === "optimization");
-  const lifts = useGets(optimized.slice(0, mostResults).map((r) => `v2/optimizations/${r.id}/results`));
+  const lifts = useGets(optimized.slice(0, mostResults).map((r) => resultsOfOptimization(r.id)));
   optimized.forEach((r, i) => { if (!lifts[i] || lifts[i].data || lifts[i].error) verdicts.set(r.id, finding(r.item, lifts[i]?.data)); });
   const known = rows.every((r) => !r.running || verdicts.get(r.id));
   const decided = list.rows.filter((r) => r.running && verdicts.get(r.id)?.decided).length;

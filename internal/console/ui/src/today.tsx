@@ -9,7 +9,7 @@ import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./pa
 import { plainly } from "./refusals";
 import { average, change, comparable, contacts, differ, expected, fellFrom, interval, lostNoes, merit, missed, roseFrom, share, shifted, together, type Channel, type Count } from "./stats";
 import { stopped, worst } from "./models";
-import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, resultsOf, type Conclusion } from "./verdict";
+import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, resultsOf, resultsOfOptimization, type Conclusion } from "./verdict";
 
 interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number; doubts?: Doubts }
 interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
@@ -239,7 +239,7 @@ function Needs() {
   const models = useGet("v1/monitoring?days=1"), optimizations = useGet("v2/optimizations?limit=100");
   const open = ["active", "paused"].flatMap((status) => (experiments.data ?? []).filter((e) => e.status === status)), checked = open.slice(0, mostResults);
   const live: any[] = (optimizations.data?.optimizations ?? []).filter((o: any) => o.status === "live");
-  const lifts = useGets(live.slice(0, mostResults).map((o) => `v2/optimizations/${o.id}/results`));
+  const lifts = useGets(live.slice(0, mostResults).map((o) => resultsOfOptimization(o.id)));
   const results = useGets(checked.map((e) => resultsOf(e.id)));
   const lately = useGet(sinceYesterday), falls = useFalls();
   const needs = [false, true].flatMap((ofNoes) => ofFalls(falls.filter((f) => f.ofNoes === ofNoes)));

@@ -1,7 +1,7 @@
 // What a test has shown, in a sentence. It follows the interval that holds however often somebody
 // looks, so a verdict does not flicker and may be acted on at any time.
 import { useGet } from "./api";
-import { amount, day, days, list, num, pct, plural, points, signed } from "./format";
+import { amount, day, days, field, list, num, pct, plural, points, signed } from "./format";
 import { liftRange, sure } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
@@ -173,6 +173,50 @@ export const trainsItself = (o: any): boolean => !!(o.auto_train?.every_observat
 
 const numeric = (o: any): boolean => o.training_data_config.reward.type === "numeric";
 
+export const describe = (variant: Record<string, unknown>): string =>
+  Object.entries(variant).map(([name, level]) => (level === true ? field(name) : level === false ? `no ${field(name)}` : `${field(name)} ${level}`)).join(", ");
+
+export const named = (results: any, number: number): string => describe(results.variants.find((v: any) => v.number === number).variant);
+
+export const visitsOf = (results: any): number => results.variants.reduce((n: number, v: any) => n + v.exposures, 0);
+
+/** Whether most visits came after the last training. */
+export const outdated = (o: any, results: any): boolean => o.summary.exposures < visitsOf(results) / 2;
+
+/** For lists, which ask for many: results cost the node a look at every visitor. The days say when the last reward came. */
+export const resultsOfOptimization = (id: string): string => `~v2/optimizations/${id}/results?by=day`;
+
+/** What the days of a winner's warning show. */
+export function doubtfulDays(o: any, results: any): { found: string; text: string } {
+  const w = results.winner.days_warning, show = numeric(o) ? amount : pct, leader = named(results, w.leader.variant_number), rival = named(results, w.rival.variant_number);
+  const when = w.from === w.to ? `on ${day(w.from)}` : `from ${day(w.from)} to ${day(w.to)}`, behind = w.reason === "leader_behind";
+  const stale = o.summary?.exposures < visitsOf(results);
+  return {
+    found: `${behind ? `${leader} leads, but is behind` : `${rival} had ${w.rival.rate ? "far fewer rewards" : "no reward"}`} ${when}`,
+    text: `${results.winner.variant_number ? "Then" : "Where it is the winner,"} ${leader} had ${show(w.leader.rate)}, and ${rival} ${show(w.rival.rate)}.` +
+      (behind ? "" : ` On the other days ${rival} had ${show(w.rival.other_rate)}, and they do not show that it is worse.`) +
+      ` Check that both work and that their rewards arrive${stale ? ", and train again" : ""}.`,
+  };
+}
+
+/** So many rewards must be missing before that is said. Of 10 that are expected, none comes once in 22 000 times. */
+const missedRewards = 10;
+
+/** Says that no reward has arrived: never in 500 visits that are past their window, or not on the last days. */
+function unrewarded(o: any, results: any): string {
+  if (results.variants.every((v: any) => !v.conversions)) return visitsOf(results) - results.immature_exposures >= 500 ? "No reward has arrived" : "";
+  const byDay: any[] = results.days ?? [], last = byDay.findIndex((d) => d.variants.some((v: any) => v.conversions));
+  const sum = (of: any[], f: (v: any) => number) => of.flatMap((d) => d.variants).reduce((n, v) => n + f(v), 0), before = byDay.slice(last, last + 7);
+  if (last < 1) return "";
+  // Amounts do not say how many rewards there were. Each variant that has some on a day had one at least.
+  const rewards = sum(before, (v) => (numeric(o) ? Number(!!v.conversions) : v.conversions));
+  const expected = (rewards / sum(before, (v) => v.exposures)) * sum(byDay.slice(0, last).filter((d) => !d.immature), (v) => v.exposures);
+  return Math.min(expected, rewards) >= missedRewards ? `No reward for visits after ${day(byDay[last].date)}` : "";
+}
+
+/** A winner's chance from which the test is decided. People look every day, so it is above the API's 0.99. */
+const sureWinner = 0.999;
+
 /** What an optimization has shown: by its results or, without them, by its last training. */
 export function finding(o: any, results?: any): Conclusion {
   const live = o.status === "live", ended = o.status === "archived" ? "Archived" : "Ended", m = results?.measured_lift;
@@ -184,6 +228,8 @@ export function finding(o: any, results?: any): Conclusion {
     (early ? ` ${plural(early.count, "reward")} came before the visitor's first visit and cannot count.${early.warning ? " A clock seems wrong: check the timestamps that your application sends." : ""}` : "") +
     misread.map((w) => ` Check ${w}.`).join("");
   if (o.model_status === "archived" && o.status !== "archived") return { answer: "It serves nothing: its model is archived", text: "Requests get an error until it has a new model.", decided: false, broken: live };
+  const silent = live && results && !late && !early?.warning && unrewarded(o, results);
+  if (silent) return { answer: silent, text: `Visitors come, but it cannot learn from them. Check that your application sends the reward “${o.training_data_config.reward.name}”, with the visitor's id.`, decided: false, broken: true };
   if (!o.summary && o.model_status !== "archived") {
     if (!live) return { answer: `${ended} without a training`, text: `It knows no winner. ${text}`, decided: false };
     return {
@@ -191,7 +237,17 @@ export function finding(o: any, results?: any): Conclusion {
       text: `Visitors get variants at random until it is trained. It ${trainsItself(o) ? "will" : "does not"} train by itself. ${text}`,
     };
   }
+  const w = results?.winner;
+  if (live && w?.days_warning) {
+    const said = doubtfulDays(o, results);
+    return { answer: `Not decided: ${said.found}`, text: `${said.text} ${text}`, decided: false, broken: true };
+  }
   const answer = live ? shown[0].toUpperCase() + shown.slice(1) : `${ended}: ${shown}${decided && m ? " while it ran" : ""}`;
+  if (live && w && o.summary && !outdated(o, results) && !w.warning && !early?.warning && !misread.length && w.prob_best > sureWinner) {
+    const wins = w.variant_number ? `${named(results, w.variant_number)} is best` : "each group of visitors has its winner";
+    if (harmful) return { answer: `${answer} so far, but ${wins}`, text: `Trying worse variants can cost that much. The lift is of all visits so far, not of the winner alone. ${text}`, decided, harmful: w.variant_number === 1 };
+    if (!o.holdout_percentage && !decided) return { answer: wins[0].toUpperCase() + wins.slice(1), text: `That is from its training on ${num(o.summary.exposures)} of ${plural(visitsOf(results), "visit")}. ${text}`, decided: true };
+  }
   return { answer: answer + (misread.length ? ", but the warehouse may be misread" : early?.warning ? ", but many rewards seem to have a wrong time" : late ? ", but late rewards could change that" : ""), text, decided, harmful };
 }
 

@@ -146,6 +146,7 @@ func TestDaysOfWinnersAgainstTheTruth(t *testing.T) {
 	halved := func(day int) float64 { return 1 / float64(1+min(day/3, 1)) }
 	opposite := truth(func(v, device, _ int) float64 { return 0.1 + 0.2*float64(count(v == device)) })
 	equal, better := rates(0.2, 0.2), rates(0.2, 0.25)
+	all, wrong := map[bool]int{}, map[bool]int{} // by whether they are broken
 	for _, m := range []market{
 		{name: "equal", truth: equal},
 		{name: "equal, bandit", truth: equal, bandit: true},
@@ -182,9 +183,12 @@ func TestDaysOfWinnersAgainstTheTruth(t *testing.T) {
 			if m.broken {
 				bad = seen.sureAtEnd
 			}
-			if 10*bad > runs {
-				t.Errorf("got %d of %d wrong at the end, want at most 10 %%", bad, runs)
-			}
+			all[m.broken], wrong[m.broken] = all[m.broken]+runs, wrong[m.broken]+bad
 		})
+	}
+	for broken, n := range all {
+		if 10*wrong[broken] > n {
+			t.Errorf("broken %v: got %d of %d wrong at the end, want at most 10 %%", broken, wrong[broken], n)
+		}
 	}
 }

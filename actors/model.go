@@ -106,6 +106,8 @@ func (a *modelActor) Receive(ctx actor.Context) {
 				a.beginEvidence(msg.At)
 			} else if !before.Reward.Silence && a.countsSilence(msg.At) {
 				a.evidence.CountEarly(msg.At)
+			} else if a.countsSilence(msg.At) && types.CountsProvisionally(a.spec) && !types.CountsProvisionally(before) {
+				a.evidence.ForgetScores(msg.At) // the learner has missed the silence of open decisions
 			}
 			return a.configure(msg, before)
 		})

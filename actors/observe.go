@@ -21,12 +21,18 @@ func (a *modelActor) observe(msg *Observe) {
 		a.evidence.CountEarly(msg.At)
 	}
 	learns, provisional := a.typ.Learns(a.spec), types.CountsProvisionally(a.spec)
+	since := msg.Since // the learner has the provisional silence of the decisions from then on
+	if a.typ.UnlearnsLate {
+		provisional, since = provisional && silence, max(since, a.evidence.Early())
+	}
 	for i := range msg.Outcomes {
 		o := &msg.Outcomes[i]
+		open := msg.Trained && a.wasOpen(o, msg.Since, msg.AnyWindow)
 		var early takers // of the decision's provisional silence
 		if at, ok := countedAt(o); ok {
-			early.learner = provisional && at >= msg.Since
+			early.learner = provisional && at >= since
 			early.evidence = early.learner || silence && at >= a.evidence.Early()
+			early.learner = early.learner && !(silence && open) // older builds take back what it never had
 		}
 		by := takers{evidence: true, learner: learns}
 		switch {
@@ -37,7 +43,7 @@ func (a *modelActor) observe(msg *Observe) {
 		case early.evidence:
 			a.uncount(msg, o, early)
 		}
-		by.learner = by.learner && !(msg.Trained && a.wasOpen(o, msg.Since, msg.AnyWindow))
+		by.learner = by.learner && !open
 		if a.count(msg, o, by, 1) {
 			a.learner.Observe(&a.example)
 		}
@@ -76,14 +82,23 @@ func (a *modelActor) count(msg *Observe, o *decision.Outcome, by takers, sign fl
 	if !ok {
 		return false
 	}
+	by.learner = by.learner && !a.leavesOut(&seen)
 	if !by.evidence {
-		return a.evidence.Admits(seen.OfferID, seen.CategoryID, seen.ChannelID)
+		return by.learner && a.evidence.Admits(seen.OfferID, seen.CategoryID, seen.ChannelID)
 	}
 	if a.evidence.Config().Mode == evidence.Blend && !a.typ.Learns(a.spec) {
 		seen.Score, seen.Scored = a.predict(&a.example, !msg.NewOffers)
 	}
 	seen.Weight *= sign
 	return a.evidence.Observe(&seen) && by.learner
+}
+
+// leavesOut reports whether the learner leaves out an outcome's decision, which counts whole or not
+// at all. An online learner also leaves out the silence that is due when it begins to count early.
+// It follows the latest outcomes, so it has already made up for the successes of those decisions.
+func (a *modelActor) leavesOut(seen *evidence.Outcome) bool {
+	return (a.evidence.LearnerMissed(seen) || a.spec.Type == decision.OnlineLearner && a.evidence.BeforeEarly(seen)) &&
+		types.CountsProvisionally(a.spec)
 }
 
 // evidenceOf makes a.example of an outcome and returns it as evidence, without a score; ok is false

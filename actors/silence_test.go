@@ -15,7 +15,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/pending"
 )
 
-var silenceRuns = flag.Int("silence-runs", 1, "runs of each case of TestEvidenceWithSilence; above 1 it also shows slower answers and level 12")
+var silenceRuns = flag.Int("silence-runs", 1, "runs of each case of the tests with silence; above 1 they also show slower answers and level 12")
 
 const (
 	minute = decision.Time(60_000)
@@ -32,6 +32,8 @@ type shop struct {
 	now     decision.Time
 	older   bool // the log is below command.LevelEvidence
 	coming  acceptances
+	since   decision.Time // when the model's state began
+	trained bool
 
 	perMinute int
 	rate      float64
@@ -59,12 +61,18 @@ func newShop(c evidence.Config, delay decision.Time, older bool, seed uint64) *s
 		pending: pending.New(pending.Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20}),
 		rng:     rand.New(rand.NewPCG(seed, 1)), now: dawn, older: older, perMinute: 30, rate: 0.28, delay: delay,
 	}
-	spec := &learn.Spec{Type: decision.Scorecard, Config: json.RawMessage(`{"baseScore":30,"rules":[]}`), Reward: learn.Reward{Silence: true, Window: window}}
-	s.a = &modelActor{model: &Model{id: "m"}, spec: spec, evidence: evidence.New(c), workspace: new(workspace)}
-	s.a.typ, _ = types.Of(spec.Type)
-	s.a.learner, _ = s.a.typ.New(*spec, nil)
-	s.a.beginEvidence(s.at())
+	s.create(learn.Spec{Type: decision.Scorecard, Config: json.RawMessage(`{"baseScore":30,"rules":[]}`)}, c)
 	return s
+}
+
+// create puts a new model in the place of the shop's.
+func (s *shop) create(spec learn.Spec, c evidence.Config) {
+	spec.Reward = learn.Reward{Silence: true, Window: window}
+	s.a = &modelActor{model: &Model{id: "m"}, spec: &spec, evidence: evidence.New(c), workspace: new(workspace)}
+	s.a.typ, _ = types.Of(spec.Type)
+	s.a.learner, _ = s.a.typ.New(spec, nil)
+	s.a.beginEvidence(s.at())
+	s.since = s.now
 }
 
 func (s *shop) at() int64 {
@@ -76,7 +84,7 @@ func (s *shop) at() int64 {
 
 func (s *shop) send(m *pending.Match, o decision.Outcome) {
 	o.DecisionID, o.Joined, o.Counted, o.OfferID, o.CategoryID = m.ID, true, m.Counted, m.OfferID, m.CategoryID
-	s.a.observe(&Observe{Outcomes: []decision.Outcome{o}, ByOffer: true, At: s.at()})
+	s.a.observe(&Observe{Outcomes: []decision.Outcome{o}, Since: int64(s.since), Trained: s.trained, AnyWindow: true, ByOffer: true, At: s.at()})
 }
 
 func (s *shop) run(d decision.Time) {

@@ -101,9 +101,11 @@ func (n *node) wantCounted(decisions, accepted int, share float64) {
 	}
 }
 
-// A state that began after a decision did not hear of its silence, and learns it at the end.
+// A state that began after a decision did not hear of its silence. Below level 13 it learns it at
+// the end. From then on it leaves the decision out (TestLearnersWithSilence, actors).
 func TestSilenceAndANewState(t *testing.T) {
 	n := fresh(t, quick)
+	n.applyAtLevel(12)
 	m := n.model("m", decision.ContextualBandit)
 	var open []string
 	for i := range 600 {

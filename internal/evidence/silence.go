@@ -10,7 +10,7 @@ package evidence
 type starts struct {
 	early  int64 // silence counts provisionally for decisions from then on
 	rows   int64 // all rows leave out earlier decisions
-	scores int64 // the sums of blend do
+	scores int64 // the sums of blend do, and the learner
 }
 
 // Begin says that the set has missed outcomes until a time. It implies CountEarly.
@@ -22,6 +22,9 @@ func (s *Set) CountEarly(from int64) { s.starts.early = from }
 
 // Early returns the time of CountEarly, 0 for none.
 func (s *Set) Early() int64 { return s.starts.early }
+
+// BeforeEarly reports whether the outcome's decision was made before that time.
+func (s *Set) BeforeEarly(o *Outcome) bool { return o.before(s.starts.early) }
 
 // startAt returns what is noted of a start at a time.
 func (s *Set) startAt(at int64) int64 {
@@ -36,6 +39,10 @@ func (s *Set) startAt(at int64) int64 {
 func (o *Outcome) before(start int64) bool {
 	return o.Decided != 0 && o.Decided < start && start <= o.Now
 }
+
+// LearnerMissed reports whether the model's learned state may lack earlier steps of the outcome's
+// decision: it was made before the state began, or before a pause ended.
+func (s *Set) LearnerMissed(o *Outcome) bool { return s.missed(o) || o.before(s.starts.scores) }
 
 // missed reports whether earlier steps of the outcome's decision may have come before the set
 // began, or during a pause.

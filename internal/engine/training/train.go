@@ -144,6 +144,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if spec.Reward.Silence && modelconfig.Blends(&rec.Model, &spec) && s.Level() < command.LevelEvidence {
 		trained.Metrics.Warnings = append(trained.Metrics.Warnings, blendWarning)
 	}
+	trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, s.Level() >= command.LevelEvidence)...)
 	src.Describe(&trained.Metrics)
 	metrics, err := json.Marshal(trained.Metrics)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/learn/types"
 )
 
 // rareRate is the rate of successes below which the defaults of two types score new values much
@@ -36,6 +37,21 @@ func warnings(spec *learn.Spec, m *learn.Metrics) []string {
 	case spec.Type == decision.GradientBoosted && m.Evaluation == learn.EvaluationHoldout && m.LogLoss > constant:
 		return []string{fmt.Sprintf("the trees overfit, or the inputs say nothing: their held-out log-loss is %.4f, that of one score for all %.4f; "+
 			`try a smaller model, such as the config {"numTrees":50,"numLeaves":4,"minDataInLeaf":200}`, m.LogLoss, constant)}
+	}
+	return nil
+}
+
+// silenceWarnings is for a model that learns successes at once and silence a window later. upgraded
+// says that the log has command.LevelEvidence.
+func silenceWarnings(spec *learn.Spec, upgraded bool) []string {
+	const late = "the model learns successes at once and silence only after the reward window, so scores are far too high after traffic begins or grows, and after a training; "
+	t, ok := types.Of(spec.Type)
+	switch {
+	case !ok || !t.Learns(spec) || !spec.Reward.Silence:
+	case !types.CountsProvisionally(spec):
+		return []string{late + "remove interactionFeatures, or use a model that learns by training alone"}
+	case t.UnlearnsLate && !upgraded:
+		return []string{late + "this ends when the upgrade of the cluster is complete"}
 	}
 	return nil
 }

@@ -31,3 +31,20 @@ func TestWarningsOfATraining(t *testing.T) {
 	f(decision.GradientBoosted, `{}`, 0, 0.01, "")
 	f(decision.LogisticRegression, `{}`, 0.02, 0.099, "")
 }
+
+func TestWarningsOfLateSilence(t *testing.T) {
+	f := func(spec learn.Spec, upgraded bool, want string) {
+		t.Helper()
+		spec.Reward.Silence = true
+		if got := strings.Join(silenceWarnings(&spec, upgraded), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%+v: got %q, want %q", spec, got, want)
+		}
+	}
+	history := []string{"interaction.impressions"}
+	f(learn.Spec{Type: decision.OnlineLearner}, true, "")
+	f(learn.Spec{Type: decision.OnlineLearner}, false, "upgrade")
+	f(learn.Spec{Type: decision.ContextualBandit}, false, "")
+	f(learn.Spec{Type: decision.ContextualBandit, InteractionInputs: history}, true, "interactionFeatures")
+	f(learn.Spec{Type: decision.Bayesian, InteractionInputs: history, AutoLearn: true}, true, "interactionFeatures")
+	f(learn.Spec{Type: decision.Bayesian, InteractionInputs: history}, false, "")
+}

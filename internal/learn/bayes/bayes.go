@@ -101,6 +101,9 @@ func Load(spec learn.Spec, state string) (learn.Learner, error) {
 // Observe adds one outcome to the counts. A state without counts stays as it is.
 func (l *Learner) Observe(ex *learn.Example) { l.model.observe(ex) }
 
+// Unlearn implements learn.Unlearner. It is exact, except that a value stays known.
+func (l *Learner) Unlearn(ex *learn.Example) { l.model.unlearn(ex) }
+
 // Publish returns a view of everything observed so far. Counts that the view
 // knows are brought up to date in place, each atomically; only a new field or
 // category, or new pseudocounts, make a new view.

@@ -60,6 +60,33 @@ func (c *cell) grow(f *field, k, class int, weight float64) {
 	}
 }
 
+// uncount takes a weight from the cells of a row's values, where they have it.
+func (f *field) uncount(values decision.Row, class int, weight float64) {
+	take := func(v *decision.Field) bool {
+		k := f.find(v)
+		if k < 0 || f.cells[k].of[class] < weight {
+			return false
+		}
+		f.cells[k].grow(f, k, class, -weight)
+		return true
+	}
+	if f.kind != kindSet {
+		if v := &values[0]; v.Kind != decision.Member && v.Kind != decision.EmptySet && take(v) {
+			f.present[class] -= weight
+		}
+		return
+	}
+	for i := range values {
+		if values[i].Kind != decision.EmptySet {
+			take(&values[i])
+		}
+	}
+	left := f.present[class] - weight
+	if !slices.ContainsFunc(f.cells, func(c cell) bool { return c.of[class] > left }) {
+		f.present[class] = left
+	}
+}
+
 // values is |values| of the formula.
 func (f *field) values() float64 {
 	if f.kind == kindSet {

@@ -48,10 +48,7 @@ func (m *model) observe(ex *learn.Example) {
 	if m.given || !(ex.Weight > 0) {
 		return
 	}
-	class := negative
-	if ex.Positive {
-		class = positive
-	}
+	class := classOf(ex)
 	m.samples++
 	m.weight[class] = grown(m.weight[class], ex.Weight)
 	m.changed = true
@@ -63,13 +60,44 @@ func (m *model) observe(ex *learn.Example) {
 		}
 		if f := m.fieldAt(at, &row[i]); f != nil && f.used && m.count(f, row[i:j], class, ex.Weight) {
 			f.present[class] = grown(f.present[class], ex.Weight)
-			if !f.touched {
-				f.touched = true
-				m.touched = append(m.touched, f)
-			}
+			m.touch(f)
 		}
 		i = j
 	}
+}
+
+func (m *model) touch(f *field) {
+	if !f.touched {
+		f.touched = true
+		m.touched = append(m.touched, f)
+	}
+}
+
+// unlearn takes an example out of the counts. Its row may differ from the one that was counted, so
+// no count falls below 0, and no field below the counts of its values.
+func (m *model) unlearn(ex *learn.Example) {
+	class := classOf(ex)
+	if m.given || !(ex.Weight > 0) || m.weight[class] < ex.Weight || m.samples == 0 {
+		return
+	}
+	m.samples--
+	m.weight[class] -= ex.Weight
+	m.changed = true
+	for rest := ex.Row; len(rest) > 0; {
+		var values decision.Row
+		values, rest = encode.Cut(rest)
+		if f := m.byName[values[0].Name]; f != nil && f.used && f.present[class] >= ex.Weight {
+			f.uncount(values, class, ex.Weight)
+			m.touch(f)
+		}
+	}
+}
+
+func classOf(ex *learn.Example) int {
+	if ex.Positive {
+		return positive
+	}
+	return negative
 }
 
 // grown adds a weight to a count and stops where ones no longer add up.

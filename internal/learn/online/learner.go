@@ -62,6 +62,15 @@ func (p *progressive) add(score, weight float64, positive bool) {
 	p.loss = encode.Finite(p.loss - float64(weight*math.Log(max(score, lossEpsilon))))
 }
 
+// remove takes an outcome out. Its loss is that of the present score, so the sum is not exact.
+func (p *progressive) remove(score, weight float64, positive bool) {
+	if p.count == 0 {
+		return
+	}
+	p.add(score, -weight, positive)
+	p.count, p.weight, p.loss = p.count-2, max(p.weight, 0), max(p.loss, 0)
+}
+
 func newLearner(spec learn.Spec, cfg config) *learner {
 	return &learner{cfg: cfg, inputs: encode.NewInputs(&spec), normalize: cfg.normalize, bias: new(feature)}
 }
@@ -172,7 +181,22 @@ func (l *learner) Observe(ex *learn.Example) {
 	weight := min(ex.Weight, largest)
 	p := l.predict(ex.Row, weight)
 	l.progressive.add(p, weight, ex.Positive)
-	gradient := float64(weight * (p - ex.Label()))
+	l.step(float64(weight * (p - ex.Label())))
+}
+
+// Unlearn implements learn.Unlearner with a step back, at the present weights. After a negative,
+// its step back and a positive, the gradients add up to about that of the positive alone (Ktena et
+// al., Addressing delayed feedback for continuous training with neural networks in CTR prediction,
+// RecSys 2019, call the first a fake negative). The moments of numbers keep the row.
+func (l *learner) Unlearn(ex *learn.Example) {
+	weight := min(ex.Weight, largest)
+	p := l.predict(ex.Row, known)
+	l.progressive.remove(p, weight, ex.Positive)
+	l.step(-float64(weight * (p - ex.Label())))
+}
+
+// step moves the weights of the row that predict had against the gradient of its log-odds.
+func (l *learner) step(gradient float64) {
 	for _, a := range l.active {
 		a.step(&l.cfg, encode.Finite(float64(gradient*a.x)))
 		l.touch(a.feature)
@@ -192,6 +216,10 @@ func (l *learner) touch(f *feature) {
 	}
 }
 
+// known is the weight of a row that was taken in before: it adds no features, and counts in no
+// moments.
+const known = -1
+
 // predict scores a row that is about to be learned: with its numbers in the
 // moments and its new values among the features, which are left in active and
 // buckets.
@@ -207,7 +235,7 @@ func (l *learner) predict(row decision.Row, weight float64) float64 {
 		values, rest = encode.Cut(rest)
 		var found bool
 		if at, found = seek(l.fields, at, values[0].Name); !found {
-			if !l.admits(&values[0]) {
+			if weight == known || !l.admits(&values[0]) {
 				continue
 			}
 			l.fields = slices.Insert(l.fields, at, l.newField(strings.Clone(values[0].Name)))
@@ -225,13 +253,13 @@ func (l *learner) predict(row decision.Row, weight float64) float64 {
 
 // takeField takes in the values of a field and returns what they contribute.
 func (l *learner) takeField(f *field, values decision.Row, offer encode.Level, weight float64) (sum float64) {
-	known := false
+	found := false
 	for i := range values {
 		ft, x := l.take(f, &values[i], weight)
 		if ft == nil {
 			continue
 		}
-		known = true
+		found = true
 		sum += encode.Finite(float64(ft.weight * x))
 		if !f.learns {
 			continue
@@ -244,8 +272,11 @@ func (l *learner) takeField(f *field, values decision.Row, offer encode.Level, w
 			sum += l.takeCross(encode.Bucket(offer, level))
 		}
 	}
-	if known {
-		f.usual.add(encode.Finite(sum))
+	if found {
+		if weight != known {
+			f.usual.rows++
+		}
+		f.usual.follow(encode.Finite(sum))
 		if !f.usual.dirty {
 			f.usual.dirty = true
 			l.averages = append(l.averages, f.usual)
@@ -280,15 +311,16 @@ func (l *learner) admits(v *decision.Field) bool {
 // that means missing.
 func (l *learner) take(f *field, v *decision.Field, weight float64) (*feature, float64) {
 	ft, x := f.find(v)
+	if ft == nil && weight != known {
+		ft, x = l.addFeature(f, v)
+	}
 	if ft == nil {
-		if ft, x = l.addFeature(f, v); ft == nil {
-			return nil, 0
-		}
+		return nil, 0
 	}
 	if ft.scaled == nil {
 		return ft, x
 	}
-	if f.learns {
+	if f.learns && weight != known {
 		ft.take(x, weight)
 	}
 	p := ft.now()

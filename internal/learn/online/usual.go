@@ -21,9 +21,9 @@ type usual struct {
 // usualRows is how many outcomes the mean follows: weights move.
 const usualRows = 1024
 
-func (u *usual) add(contribution float64) {
-	u.rows++
-	u.mean = encode.Finite(u.mean + float64((contribution-u.mean)/float64(min(u.rows, usualRows))))
+// follow moves the mean toward the contribution of a row that is counted in rows.
+func (u *usual) follow(contribution float64) {
+	u.mean = encode.Finite(u.mean + float64((contribution-u.mean)/float64(min(max(u.rows, 1), usualRows))))
 }
 
 func (u *usual) publish() {

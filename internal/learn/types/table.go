@@ -20,7 +20,7 @@ var table = map[decision.ModelType]*Type{
 		New: scorecard.New, Load: scorecard.Load, Train: scorecard.Train, Stateless: true,
 	},
 	decision.Bayesian: {
-		New: bayes.New, Load: bayes.Load, Train: bayes.Train, AutoLearns: true,
+		New: bayes.New, Load: bayes.Load, Train: bayes.Train, AutoLearns: true, Unlearns: true, UnlearnsLate: true,
 	},
 	decision.LogisticRegression: {
 		New: logistic.New, EntryBytes: weightBytes, Load: logistic.Load, Train: logistic.Train,
@@ -42,7 +42,7 @@ var table = map[decision.ModelType]*Type{
 		New: neuralcf.New, Load: neuralcf.Load, Train: neuralcf.Train,
 	},
 	decision.OnlineLearner: {
-		New: online.New, EntryBytes: weightBytes, Load: online.Load, Train: online.Train, AlwaysLearns: true,
+		New: online.New, EntryBytes: weightBytes, Load: online.Load, Train: online.Train, AlwaysLearns: true, Unlearns: true, UnlearnsLate: true,
 	},
 	// The endpoint is asked by package scoring: learners do no I/O.
 	decision.ExternalEndpoint: {

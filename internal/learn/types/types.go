@@ -29,6 +29,8 @@ type Type struct {
 	AlwaysLearns, AutoLearns bool
 	// Unlearns says that the learner is a learn.Unlearner.
 	Unlearns bool
+	// UnlearnsLate says that builds below command.LevelEvidence do not use that.
+	UnlearnsLate bool
 	// Stateless says that there is no learned state to reset.
 	Stateless bool
 	// Redact returns a configuration as it may be shown, with placeholders for
@@ -67,10 +69,11 @@ func (t *Type) Learns(spec *learn.Spec) bool {
 }
 
 // CountsProvisionally reports whether a model counts a silent decision as a negative before its
-// reward window ends: it must be able to take that back.
+// reward window ends: it must be able to take that back. It cannot with interaction features, which
+// have changed when the answer comes. See also Type.UnlearnsLate.
 func CountsProvisionally(spec *learn.Spec) bool {
 	t, ok := Of(spec.Type)
-	return ok && t.Unlearns && spec.Reward.Silence && len(spec.InteractionInputs) == 0
+	return ok && t.Unlearns && t.Learns(spec) && spec.Reward.Silence && len(spec.InteractionInputs) == 0
 }
 
 // Of returns the entry of a model type; ok is false for types this engine cannot

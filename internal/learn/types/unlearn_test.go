@@ -3,7 +3,6 @@ package types
 import (
 	"testing"
 
-	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
 )
 
@@ -19,7 +18,7 @@ func TestUnlearn(t *testing.T) {
 		if can != e.Unlearns {
 			t.Errorf("%s: the table says %v", name, e.Unlearns)
 		}
-		if !can || name == decision.ContextualBandit { // has tests of its own
+		if !can || !name.HasArms() { // the others have tests of their own
 			continue
 		}
 		for i := range 5 {

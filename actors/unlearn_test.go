@@ -1,0 +1,152 @@
+package actors
+
+import (
+	"encoding/json"
+	"math"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/evidence"
+	"github.com/praetor-engine/praetor/internal/learn"
+)
+
+func learningShop(spec learn.Spec, delay decision.Time, older bool, seed uint64) *shop {
+	c := evidence.DefaultConfig()
+	c.Learns = true
+	s := newShop(c, delay, older, seed)
+	s.create(spec, c)
+	return s
+}
+
+// expected is the rate that the learner expects of the offer.
+func (s *shop) expected() float64 {
+	view := s.a.learner.Publish()
+	if v, ok := view.(learn.RankView); ok {
+		return v.Rank(&learn.RankRequest{Offers: []learn.Candidate{{ID: "o", Value: 1}}}, nil)[0].Expected
+	}
+	var res learn.Result
+	view.Score(&learn.Request{Row: s.a.spec.AppendOffer(nil, "o", "k", "")}, &res)
+	return res.Score
+}
+
+// install gives the model a state that knows 1000 outcomes at the true rate.
+func (s *shop) install(t *testing.T, trained bool) {
+	l, _ := s.a.typ.New(*s.a.spec, nil)
+	for i := range 1000 {
+		positive := int(float64(i+1)*s.rate) > int(float64(i)*s.rate)
+		l.Observe(&learn.Example{Row: s.a.spec.AppendOffer(nil, "o", "k", ""), OfferID: "o", Positive: positive, Weight: 1, At: int64(s.now)})
+	}
+	if err := s.a.install(&Install{State: l.AppendState(nil), At: s.at()}); err != nil {
+		t.Fatal(err)
+	}
+	s.since, s.trained = s.now, trained
+}
+
+// The scores of learners are near the true rate half a window, one and two windows after an event.
+func TestLearnersWithSilence(t *testing.T) {
+	steady := func(s *shop) { s.run(2 * window) }
+	upgradeAfter := func(d decision.Time) func(*shop) {
+		return func(s *shop) {
+			older := s.older
+			s.older = true
+			s.create(*s.a.spec, s.a.evidence.Config())
+			s.run(d)
+			s.older = older
+		}
+	}
+	cases := []struct {
+		name  string
+		also  decision.ModelType // a single run has the online learner and this type
+		until func(*shop)        // the event
+	}{
+		{"start", decision.Bayesian, func(*shop) {}},
+		{"steady", "", steady},
+		{"growth", "", func(s *shop) { s.perMinute = 6; steady(s); s.perMinute = 60 }},
+		{"slow answers", decision.Bayesian, func(s *shop) { s.delay = 10 * minute; steady(s) }},
+		{"new model", decision.ThompsonBandit, func(s *shop) { steady(s); s.create(*s.a.spec, s.a.evidence.Config()) }},
+		{"training", "", func(s *shop) { steady(s); s.install(t, true) }},
+		{"restore", "", func(s *shop) { steady(s); s.install(t, false) }},
+		{"pause", "", func(s *shop) {
+			s.run(window)
+			s.adapt(evidence.ActionPause)
+			s.run(window)
+			s.adapt(evidence.ActionResume)
+		}},
+		{"upgrade", decision.ContextualBandit, upgradeAfter(6 * window)},
+	}
+	specs := []learn.Spec{{Type: decision.OnlineLearner}, {Type: decision.Bayesian, AutoLearn: true}, {Type: decision.ThompsonBandit}, {Type: decision.ContextualBandit}}
+	delays, levels := []decision.Time{minute / 2}, []bool{false}
+	if *silenceRuns > 1 {
+		delays, levels = append(delays, 10*minute), append(levels, true)
+	}
+	for _, spec := range specs {
+		for _, c := range cases {
+			if *silenceRuns == 1 && spec.Type != decision.OnlineLearner && spec.Type != c.also {
+				continue
+			}
+			for _, delay := range delays {
+				for _, older := range levels {
+					var means [3]float64
+					var truth float64
+					for seed := range uint64(*silenceRuns) {
+						s := learningShop(spec, delay, older, seed)
+						c.until(s)
+						for i, d := range [...]decision.Time{window / 2, window / 2, window} {
+							s.run(d)
+							truth = s.rate
+							means[i] += s.expected() / float64(*silenceRuns)
+						}
+					}
+					t.Logf("%s%s, %s, answers after %d s, level 12 %v: means %.3f", spec.Type, spec.Config, c.name, delay/1000, older, means)
+					for _, got := range means {
+						if !older && delay < minute && math.Abs(got-truth) > 0.05 { // three standard errors of 750 decisions
+							t.Errorf("%s, %s: the score is %.3f, want about %v", spec.Type, c.name, got, truth)
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
+// When all windows are over, a bayesian model has counted each decision once, or not at all.
+func TestCountsAreExactAfterTheWindows(t *testing.T) {
+	spec := learn.Spec{Type: decision.Bayesian, AutoLearn: true}
+	f := func(name string, older bool, event func(*shop), want int) {
+		t.Helper()
+		s := learningShop(spec, 10*minute, older, 1)
+		s.perMinute = 600 // ten in the second of the event
+		s.run(5 * minute)
+		event(s)
+		s.run(5 * minute)
+		s.perMinute = 6
+		s.run(window)
+		s.perMinute = 0
+		s.run(window + minute)
+		var state struct {
+			Counts struct{ Samples int }
+		}
+		text, _ := s.a.learner.StateJSON()
+		if err := json.Unmarshal(text, &state); err != nil || state.Counts.Samples != want {
+			t.Errorf("%s: %d samples (%v), want %d: %s", name, state.Counts.Samples, err, want, text)
+		}
+	}
+	f("none", false, func(*shop) {}, 6360)
+	f("level 12", true, func(*shop) {}, 6360)
+	f("upgrade", true, func(s *shop) { s.older = false }, 6360)
+	f("training", false, func(s *shop) { s.install(t, true) }, 1000+3360-10) // a decision's id has whole seconds
+	f("restore", false, func(s *shop) { s.install(t, false) }, 1000+3360)
+}
+
+// Below level 13 only the bandits count silence before the window ends.
+func TestLearnersWaitForTheLevel(t *testing.T) {
+	for kind, early := range map[decision.ModelType]bool{
+		decision.OnlineLearner: false, decision.Bayesian: false, decision.ThompsonBandit: true, decision.EpsilonGreedy: true, decision.ContextualBandit: true,
+	} {
+		s := learningShop(learn.Spec{Type: kind, AutoLearn: true}, minute/2, true, 1)
+		s.run(window / 4)
+		if got := s.expected(); got < 0.5 != early {
+			t.Errorf("%s expects %.3f for a rate of %v, counts early: want %v", kind, got, s.rate, early)
+		}
+	}
+}

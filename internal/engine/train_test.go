@@ -370,7 +370,8 @@ func (n *node) trained(id string, revision, through uint64) ([]byte, error) {
 // and its installation is learned too. The reference only observes.
 func TestNoOutcomeIsLostToATraining(t *testing.T) {
 	n := fresh(t)
-	m, reference := n.model("m", decision.OnlineLearner), n.model("reference", decision.OnlineLearner)
+	const onePass = `{"l2":1}`
+	m, reference := n.model("m", decision.OnlineLearner, "config", onePass), n.model("reference", decision.OnlineLearner, "config", onePass)
 	counted := n.model("counted", decision.Bayesian, "learningConfig", `{"autoLearn":true}`)
 	const clients, requests, size = 4, 25, 10
 	n.record(mixed(60)...)

@@ -35,6 +35,8 @@
 // The bias may have a rate of its own, config.biasLearningRate. A fast bias takes up a low
 // mean rate. Otherwise all weights share that, and a value without a weight lacks its part.
 //
+// A training may make several passes: see Train.
+//
 // Units: weights are log-odds per unit of x. Cost: an outcome costs O(its fields)
 // and, after its features are known, does not allocate; a score is one pass over
 // the row. Deterministic: the same outcomes in the same order give the same bytes;

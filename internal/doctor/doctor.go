@@ -43,6 +43,20 @@ var noMajority = Ailment{"praetorreplicasdiffer", "the nodes' states differ, and
 
 const findLeader = "ask another node too: this one may be cut off alone. Bring back the nodes that are down, or the network between their node ports; only when the disks of most voters are lost for good: praetor cluster recover"
 
+// needsQuorum are the headings whose advice empties a node.
+var needsQuorum = []string{"replace-a-node", "praetorreplicadiverged"}
+
+// withoutQuorum takes back the advice to empty a node: any of them may have the last copy.
+func withoutQuorum(found []Ailment) []Ailment {
+	for i, a := range found {
+		if slices.Contains(needsQuorum, a.Runbook) {
+			found[i].Runbook = "praetornoleader"
+			found[i].Do = "empty no data directory while the cluster has no leader or no healthy majority: it may be the last copy. Start the nodes with their own data; if the disks of most voters are lost for good: praetor cluster recover, on a node that has its data"
+		}
+	}
+	return found
+}
+
 // symptoms are the conditions of the alerts in deploy/prometheus that one request shows.
 var symptoms = []symptom{
 	{"praetor_leader_known", isZero, Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", findLeader}},
@@ -86,8 +100,11 @@ var symptoms = []symptom{
 // Of returns the ailments of a node and of its cluster. The node is a member too: what the
 // members report under a heading replaces what its metrics show there.
 func Of(m client.NodeMetrics, s *api.ClusterStatus) []Ailment {
-	reported := OfCluster(s)
-	own := slices.DeleteFunc(OfNode(m), func(a Ailment) bool {
+	reported, own := OfCluster(s), OfNode(m)
+	if !hasQuorum(s) {
+		own = withoutQuorum(own)
+	}
+	own = slices.DeleteFunc(own, func(a Ailment) bool {
 		return a != diskShort && slices.ContainsFunc(reported, func(r Ailment) bool { return r.Runbook == a.Runbook })
 	})
 	return append(own, reported...)
@@ -107,6 +124,9 @@ func OfNode(m client.NodeMetrics) []Ailment {
 			found = appendExpiry(found, "the "+of, time.Unix(int64(ends), 0))
 		}
 	}
+	if known, ok := m["praetor_leader_known"]; ok && known == 0 {
+		return withoutQuorum(found)
+	}
 	return found
 }
 
@@ -123,13 +143,15 @@ func appendExpiry(found []Ailment, which string, ends time.Time) []Ailment {
 	return append(found, Ailment{"praetorcertificateexpires", which + " certificate " + when, "write a new one over its file; if the CA ends then, renew the CA"})
 }
 
+const otherData = "with other data"
+
 // problems sorts the problems of members by the words in them; the first that fits counts. A
 // member sends only a text, which a person can still read if it fits none but the last.
 var problems = []struct{ words, runbook, do string }{
 	{" is before ", "praetorclockwrong", "its certificate is not valid yet: check the clock of the node that you asked, and of the machine that made the certificate"},
 	{"certificate", "renew-certificates", "check the certificates of both nodes, and their CA"},
 	{"another cluster", "two-clusters", "find out which nodes have your data, and stop the others"},
-	{"with other data", "replace-a-node", "start it with its own data directory, or replace the node"},
+	{otherData, "replace-a-node", "start it with its own data directory, or replace the node"},
 	{"it does not answer", "praetornodedown", "look at its log and start it; if it runs, check the network to its node port"},
 	{"disk is full", "praetordiskfull", "make room; the node goes on by itself"},
 	{"disk was full", "praetordiskfull", "make room; the node goes on by itself"},
@@ -137,6 +159,30 @@ var problems = []struct{ words, runbook, do string }{
 	{"differs from that of most nodes", "praetorreplicadiverged", "replace the node"},
 	{"no leader", "praetornoleader", findLeader},
 	{"", "praetornodenotready", "wait if it catches up; else look at its log"},
+}
+
+// ownProblem cuts off where a member without a leader quotes why it refuses others. That is about their
+// data, not about its own: a member whose data is refused does not answer.
+func ownProblem(problem string) string {
+	if own, quoted, _ := strings.Cut(problem, ": "); own == "no leader is known" && strings.Contains(quoted, otherData) {
+		return own + ", and it refuses members that came back without their data"
+	}
+	return problem
+}
+
+// hasQuorum reports whether a leader is known and most voters are healthy.
+func hasQuorum(s *api.ClusterStatus) bool {
+	lead := 0 // of the healthy voters over the others
+	for _, n := range s.Nodes {
+		switch {
+		case n.Role == "nonvoter":
+		case n.Healthy:
+			lead++
+		default:
+			lead--
+		}
+	}
+	return s.Leader != "" && lead > 0
 }
 
 // twoVoters: a majority of two is both, so the second adds a way to fail.
@@ -178,15 +224,19 @@ func OfCluster(s *api.ClusterStatus) (found []Ailment) {
 				found = append(found, a)
 			}
 		}
+		problem := ownProblem(n.Problem)
 		for _, p := range problems {
-			if !n.Healthy && strings.Contains(n.Problem, p.words) {
-				found = append(found, Ailment{p.runbook, "node " + n.ID + ": " + n.Problem, p.do})
+			if !n.Healthy && strings.Contains(problem, p.words) {
+				found = append(found, Ailment{p.runbook, "node " + n.ID + ": " + problem, p.do})
 				break
 			}
 		}
 	}
 	if voters == 2 {
 		found = append(found, twoVoters)
+	}
+	if !hasQuorum(s) {
+		return withoutQuorum(found)
 	}
 	return found
 }

@@ -43,11 +43,12 @@ func TestEachProblemOfAMemberHasItsHeading(t *testing.T) {
 		"the disk is full: no writes until there is room":                       "praetordiskfull",
 		"the disk with the log has not answered for 10s":                        "praetorlogslow",
 		"no leader is known": "praetornoleader",
-		"no leader is known: " + members.OtherData.String():                     "replace-a-node",
+		"no leader is known: " + members.OtherData.String():                     "praetornoleader",
 		"the state of this node at log index 7 differs from that of most nodes": "praetorreplicadiverged",
 		"has applied index 7, catching up to 9":                                 "praetornodenotready",
 	} {
-		got := OfCluster(&api.ClusterStatus{Nodes: []api.NodeStatus{{ID: "n1", Role: "voter", Problem: problem}}})
+		healthy := api.NodeStatus{Role: "voter", Healthy: true}
+		got := OfCluster(&api.ClusterStatus{Leader: "n2", Nodes: []api.NodeStatus{{ID: "n1", Role: "voter", Problem: problem}, healthy, healthy}})
 		if len(got) != 1 || got[0].Runbook != want {
 			t.Errorf("%s: got %v, want %s", problem, got, want)
 		}
@@ -149,5 +150,39 @@ func TestEachAilmentIsListedOnce(t *testing.T) {
 	}
 	if want := []string{"diskfull", "memoryfull", "certificateexpires", "clockwrong", "certificateunusable", "diskfull"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// With two of three disks lost, the third node quotes why it refuses the others. It has the only copy.
+func TestDoctorReplacesNoNodeWithoutAQuorum(t *testing.T) {
+	empty := api.NodeStatus{ID: "n1", Role: "voter", Problem: `it does not answer: node "n1": ` + members.OtherData.String()}
+	quoting := api.NodeStatus{ID: "n3", Role: "voter", Problem: `no leader is known: node "n1": ` + members.OtherData.String()}
+	diverged := api.NodeStatus{ID: "n2", Role: "voter", Problem: "the state of this node at log index 7 differs from that of most nodes"}
+	healthy := api.NodeStatus{Role: "voter", Healthy: true}
+	for _, c := range []struct {
+		name, leader string
+		nodes        []api.NodeStatus
+		want         int
+	}{
+		{"two disks lost", "", []api.NodeStatus{empty, empty, quoting}, 0},
+		{"one disk lost", "n2", []api.NodeStatus{empty, healthy, healthy}, 1},
+		{"one disk lost and a node cut off", "n2", []api.NodeStatus{empty, quoting, healthy, healthy, healthy}, 1},
+		{"a node differs", "n3", []api.NodeStatus{healthy, diverged, healthy}, 1},
+		{"the quorum needs the node that differs", "n3", []api.NodeStatus{empty, diverged, healthy}, 0},
+	} {
+		got := 0
+		for _, a := range OfCluster(&api.ClusterStatus{Leader: c.leader, Nodes: c.nodes}) {
+			if strings.Contains(a.Do, "replace the node") || strings.HasPrefix(a.What, "node n3") && strings.Contains(a.What, "cluster remove") {
+				got++
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s: got the advice to replace %d nodes, want %d", c.name, got, c.want)
+		}
+	}
+	for _, a := range OfNode(client.NodeMetrics{"praetor_leader_known": 0, "praetor_replica_diverged": 1}) {
+		if strings.Contains(a.Do, "replace the node") {
+			t.Errorf("without a leader: got %v", a)
+		}
 	}
 }

@@ -76,3 +76,9 @@ func RestoreBackup(f Founders, backup io.Reader) (*snapshot.Manifest, error) {
 // CheckRestored refuses a directory whose restore is not finished, as Open does. It is for
 // callers that write into the directory before Open.
 func CheckRestored(dataDir string) error { return datadir.CheckRestored(dataDir) }
+
+// Lost returns the members that a restore or a recovery left behind, until ForgetLost.
+func (n *Node) Lost() (datadir.Lost, error) { return datadir.ReadLost(n.cfg.DataDir) }
+
+// ForgetLost notes that the loss of these members is dealt with.
+func (n *Node) ForgetLost() error { return datadir.ForgetLost(n.cfg.DataDir) }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -167,6 +168,15 @@ func restoredID(f *Founders, m *snapshot.Manifest) (c members.ClusterID) {
 func refound(f *Founders, src *snapshot.Source) error {
 	was, err := ReadState(src)
 	if err != nil {
+		return err
+	}
+	lost := Lost{At: was.At}
+	for _, id := range slices.Sorted(maps.Keys(was.Roster)) {
+		if was.Roster[id].Status == members.Member {
+			lost.IDs = append(lost.IDs, id)
+		}
+	}
+	if err := lost.write(f.DataDir); err != nil {
 		return err
 	}
 	old := src.Manifest()

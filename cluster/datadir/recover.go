@@ -66,6 +66,13 @@ func Recover(dataDir string, dry bool, first []byte, log zerolog.Logger) (r Reco
 	if err != nil || dry {
 		return r, err
 	}
+	at, err := from.lastTime(snaps, logs)
+	if err != nil {
+		return r, err
+	}
+	if err := (Lost{r.Removed, at}).write(dataDir); err != nil {
+		return r, err
+	}
 	return r, r.leaveAlone(owner, logs, address, first)
 }
 

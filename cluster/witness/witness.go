@@ -56,6 +56,7 @@ type Witness struct {
 	marks map[string]Mark // of the peers, by id
 	ends  map[string]End  // of the peers that were heard in this run
 	proof string          // that this node is an old copy; empty: there is none
+	old   bool            // there was a proof in this run
 }
 
 // New returns the witness of a node that starts. marks are those of its last run, or nil.
@@ -89,6 +90,7 @@ func (w *Witness) Hear(peer string, n Note) (proof string) {
 	if heard || w.proof != "" || n.Yours.Data != w.start.Data || n.Yours.Index <= w.start.Index {
 		return ""
 	}
+	w.old = true
 	w.proof = fmt.Sprintf("the data directory of node %s is an older copy: its log ended at index %d, and node %s saw it apply index %d", w.id, w.start.Index, peer, n.Yours.Index)
 	return w.proof
 }
@@ -106,6 +108,13 @@ func (w *Witness) Old() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.proof != ""
+}
+
+// StartedOld says that this node started as an old copy, also when it has caught up.
+func (w *Witness) StartedOld() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.old
 }
 
 // CaughtUp is called when an old copy has applied everything that is committed.

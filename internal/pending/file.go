@@ -154,6 +154,25 @@ func (s *Store) readChunk(r io.Reader) (ok bool, err error) {
 	return true, nil
 }
 
+// Unload forgets the decisions that Load took up. It comes before the first call of Due.
+func (s *Store) Unload() {
+	for i := range s.shards {
+		sh := &s.shards[i]
+		sh.mu.Lock()
+		for _, q := range sh.queues {
+			for len(q.chunks) > 0 && q.chunks[0].parts == nil { // only those of the file have no table
+				c := q.chunks[0]
+				for at, ok := c.decision(); ok; at, ok = c.decision() {
+					sh.forget(c, at)
+					c.skip()
+				}
+				sh.removeFirst(q)
+			}
+		}
+		sh.mu.Unlock()
+	}
+}
+
 // take takes up a chunk that was read. Nothing is added to it.
 func (sh *shard) take(c *chunk, window decision.Time) {
 	sh.mu.Lock()

@@ -206,15 +206,19 @@ func (s *Store) Done(d Due) {
 			return
 		}
 		if !ok {
-			sh.remove(c)
-			d.queue.chunks = slices.Delete(d.queue.chunks, 0, 1)
-			d.queue.removed++
+			sh.removeFirst(d.queue)
 			continue
 		}
 		sh.forget(c, at)
 		c.skip()
 		d.count--
 	}
+}
+
+func (sh *shard) removeFirst(q *queue) {
+	sh.remove(q.chunks[0])
+	q.chunks = slices.Delete(q.chunks, 0, 1)
+	q.removed++
 }
 
 func (sh *shard) forget(c *chunk, at int) {

@@ -21,6 +21,7 @@ type Progress struct {
 	path             string
 	through, started decision.Time
 	lost             bool
+	resumed          bool // the node stopped before, and saved its decisions
 }
 
 const progressSize = 9
@@ -31,8 +32,19 @@ func OpenProgress(path string, now decision.Time, loaded bool) (*Progress, error
 	p := &Progress{path: path, through: now, started: now}
 	if b, err := os.ReadFile(path); err == nil && len(b) == progressSize {
 		p.through, p.lost = decision.Time(binary.LittleEndian.Uint64(b)), b[8] != 1 || !loaded
+		p.resumed = !p.lost
 	}
 	return p, p.write(0, os.O_SYNC)
+}
+
+// Resumed reports whether the node started with the decisions that it had when it stopped.
+func (p *Progress) Resumed() bool { return p.resumed }
+
+// Lose notes that these decisions are lost after all. It comes before the first call of Advance.
+func (p *Progress) Lose() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.lost = true
 }
 
 // Report calls f if decisions were lost, until it succeeds once: those that were made before

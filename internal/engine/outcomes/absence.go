@@ -2,6 +2,7 @@ package outcomes
 
 import (
 	"context"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -11,17 +12,20 @@ import (
 	"github.com/praetor-engine/praetor/internal/pending"
 )
 
-// Absences notices nodes that stay away. They record no silence, so experiments would count the
-// successes of their decisions alone. Every node looks, so that a new leader knows since when the old
-// one is away. It belongs to one goroutine.
+// Absences notices nodes that stay away or are removed. They record no silence, so experiments would
+// count the successes of their decisions alone. Every node looks, so that a new leader knows since
+// when the old one is away. It belongs to one goroutine.
 type Absences struct {
 	outcomes *Outcomes
-	nodes    map[string]*presence // also those that were removed from the cluster
+	nodes    map[member]*presence // also those that were removed, until their loss is reported
 }
 
+// member is a node with its data: an id can be removed and come back between two looks.
+type member struct{ id, data string }
+
 type presence struct {
-	seen     decision.Time
-	reported map[string]bool // the experiments, since then
+	seen     decision.Time   // or the first look, if it never answered
+	reported map[string]bool // the experiments, since then; nil: it never answered
 }
 
 // In milliseconds.
@@ -36,31 +40,57 @@ const (
 func patience(window decision.Time) decision.Time { return max(window/16-timeToReport, minAbsence) }
 
 // NewAbsences returns one that has seen no node yet.
-func NewAbsences(s *Outcomes) *Absences { return &Absences{s, map[string]*presence{}} }
+func NewAbsences(s *Outcomes) *Absences { return &Absences{s, map[member]*presence{}} }
 
-// Look asks the other nodes whether they are there. The leader reports those that are away too long.
+// Look asks the other nodes whether they are there. The leader reports those that are away too long,
+// and the loss of those that were removed.
 func (a *Absences) Look(ctx context.Context, now decision.Time) {
 	s := a.outcomes
-	if len(s.Machine.Directory.Experiments()) == 0 || !s.Machine.Directory.SilentFamilies().Any() {
+	if !s.Machine.Directory.SilentFamilies().Any() {
 		clear(a.nodes)
 		return
 	}
+	if s.Node.Serving() != nil { // it may still apply removals of long ago
+		return
+	}
+	present := a.ask(ctx, now)
+	for node, p := range a.nodes {
+		switch away := now - p.seen; {
+		case !present[node]:
+			if a.reported(node.id, p) || s.Leads() && s.reportLoss(ctx, node.id, p.seen-loss.Lag/2, now) {
+				delete(a.nodes, node)
+			}
+		case p.reported != nil && away >= minAbsence && away <= maxAbsence && s.Leads() && s.hasLevel(loss.LevelAbsence):
+			a.report(ctx, node.id, p, away)
+		}
+	}
+}
+
+// ask notes which of the other members answer, and returns them all.
+func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
+	s, present := a.outcomes, map[member]bool{}
 	question := pending.AppendQuestions([]byte{AskDecisions}, 0, "", nil)
-	for _, member := range s.Node.Status().Members {
-		if member.ID == s.NodeID {
+	for _, m := range s.Node.Status().Members {
+		data := s.Node.MarkOf(m.ID).Data
+		if m.ID == s.NodeID || !data.Known() {
 			continue
 		}
-		if _, err := s.Node.AskMember(ctx, member.ID, question); err == nil {
-			a.nodes[member.ID] = &presence{now, map[string]bool{}}
+		node := member{m.ID, data.String()}
+		present[node] = true
+		if _, err := s.Node.AskMember(ctx, m.ID, question); err == nil {
+			a.nodes[node] = &presence{now, map[string]bool{}}
+		} else if a.nodes[node] == nil {
+			a.nodes[node] = &presence{seen: now}
 		}
 	}
-	for node, p := range a.nodes {
-		if away := now - p.seen; away > maxAbsence {
-			delete(a.nodes, node)
-		} else if away >= minAbsence && s.Leads() && s.hasLevel(loss.LevelAbsence) {
-			a.report(ctx, node, p, away)
-		}
-	}
+	return present
+}
+
+// reported reports whether the log has a loss of a node from after it was seen.
+func (a *Absences) reported(id string, p *presence) bool {
+	return slices.ContainsFunc(machine.Part[*loss.List](&a.outcomes.Machine.Directory).Of(""), func(l loss.Loss) bool {
+		return l.Node == decision.NodeNumber(id) && l.Started >= p.seen
+	})
 }
 
 func (a *Absences) report(ctx context.Context, node string, p *presence, away decision.Time) {

@@ -24,6 +24,7 @@ type Outcomes struct {
 	progress    *pending.Progress
 	decisions   *decisionlog.Log
 	marks       marks
+	start       start
 	level       atomic.Uint32 // the log has at least this one
 }
 

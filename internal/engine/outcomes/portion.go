@@ -17,6 +17,7 @@ type portion struct {
 // record proposes the outcomes that have no error, in portions that other tenants need
 // not wait long for. Once some have results, what goes wrong is the error of the rest.
 func (s *Outcomes) record(ctx context.Context, w *core.Write, outcomes []Input, checked []Result, valid int) (results []Result, receipt core.Receipt, _ error) {
+	s.reportLossesFirst(ctx)
 	families := familiesOf(outcomes)
 	for len(results) < valid {
 		end, recorded, r, err := s.proposePortion(ctx, w, families, outcomes, checked)

@@ -6,11 +6,9 @@ import (
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
-	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/machine"
-	"github.com/praetor-engine/praetor/internal/part/loss"
 	"github.com/praetor-engine/praetor/internal/pending"
 )
 
@@ -22,11 +20,11 @@ import (
 // RecordSilence records the decisions of this node that are silent at a time. What cannot be
 // recorded now is recorded later.
 func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
-	if s.Ready() != nil { // outcomes that are in the log may not be known here yet
+	if s.Ready() != nil || !s.checkCopy() { // outcomes that are in the log may not be known here yet
 		return
 	}
 	asks := s.Machine.Directory.SilentFamilies()
-	s.progress.Report(func(through, started decision.Time) bool { return !asks.Any() || s.reportLoss(ctx, through, started) })
+	s.reportLosses(ctx)
 	for ctx.Err() == nil {
 		due, ok := s.pending.Due(now, asks.Has)
 		if !ok {
@@ -41,21 +39,6 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 		}
 		s.pending.Done(due)
 	}
-}
-
-// reportLoss replicates that this node lost decisions, and reports whether it did. It waits for the
-// cluster's level: the command would end the time in which an upgrade can be rolled back.
-func (s *Outcomes) reportLoss(ctx context.Context, through, started decision.Time) bool {
-	if !s.hasLevel(loss.Level) {
-		return false
-	}
-	lost := loss.Loss{Node: decision.NodeNumber(s.NodeID), Through: through, Started: started}
-	if _, _, err := core.Do[machine.Nothing](ctx, s.Core, &command.Header{Kind: loss.KindReport}, lost); err != nil {
-		s.Log.Debug().Err(err).Msg("the loss of decisions waits to be recorded")
-		return false
-	}
-	s.Log.Warn().Stringer("at", through).Msg("this node lost its pending decisions; trainings of models that learn from silence leave them out")
-	return true
 }
 
 // ProposeSilence records the silent decisions. After an error, those that were recorded are not
@@ -133,7 +116,7 @@ const maxProvisional = 500
 // time at most, so that scores have theirs: when there are more decisions, they count later, at
 // the latest when their reward windows end.
 func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
-	if s.Ready() != nil {
+	if s.Ready() != nil || !s.checkCopy() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, CountInterval/4)

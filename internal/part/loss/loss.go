@@ -22,7 +22,10 @@ const Level = 7
 // maxLosses bounds the list; the oldest make room.
 const maxLosses = 1000
 
-// Loss says that a node started without the decisions that it had.
+// Lag is how far Through may be behind the end of a node, in milliseconds: it moves on every second.
+const Lag = 2000
+
+// Loss says that a node is gone for good, or started without the decisions that it had.
 type Loss struct {
 	Node uint32 `json:"node"` // its decision.NodeNumber
 	// Through: the node had recorded the silence of all reward windows that ended until then.
@@ -62,8 +65,7 @@ func Has(all []Loss, o *decision.Outcome, window decision.Time) bool {
 	} else if o.Type == decision.NoResponse {
 		at -= window
 	}
-	const lag = 2000 // Through moves on every second
-	return slices.ContainsFunc(all, func(l Loss) bool { return at+window > l.Through && at <= min(l.Through+lag, l.Started) })
+	return slices.ContainsFunc(all, func(l Loss) bool { return at+window > l.Through && at <= min(l.Through+Lag, l.Started) })
 }
 
 // List has the losses of a cluster.

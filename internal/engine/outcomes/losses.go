@@ -1,0 +1,94 @@
+package outcomes
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/part/loss"
+)
+
+// start is how far a node has dealt with the decisions from before its start.
+type start struct {
+	checked atomic.Bool // see checkCopy
+	unload  sync.Once
+	tried   atomic.Bool // see reportLossesFirst
+	try     sync.Once
+	members atomic.Bool // those that a restore or a recovery left behind are reported
+}
+
+// checkCopy forgets the decisions from an older copy of the data directory: their silence may have
+// counted since. It reports false while it is not known whether the directory is such a copy.
+func (s *Outcomes) checkCopy() bool {
+	if !s.progress.Resumed() || s.start.checked.Load() {
+		return true
+	}
+	old, known := s.Node.StartedOld()
+	if !known {
+		return false
+	}
+	s.start.unload.Do(func() {
+		if old {
+			s.pending.Unload()
+			s.progress.Lose()
+		}
+		s.start.checked.Store(true)
+	})
+	return true
+}
+
+// reportLossesFirst tries once to report losses before this node's first outcome. That outcome would
+// make an experiment count the acceptances whose windows ended while the cluster was down.
+func (s *Outcomes) reportLossesFirst(ctx context.Context) {
+	if s.start.tried.Load() || s.Ready() != nil {
+		return
+	}
+	s.start.try.Do(func() {
+		s.reportLosses(ctx)
+		s.start.tried.Store(true)
+	})
+}
+
+// reportLosses replicates which decisions were lost before the start: those of this node, and those
+// of the members that a restore or a recovery left behind. The node must be ready.
+func (s *Outcomes) reportLosses(ctx context.Context) {
+	s.progress.Report(func(through, started decision.Time) bool { return s.reportLoss(ctx, s.NodeID, through, started) })
+	if s.start.members.Load() {
+		return
+	}
+	lost, err := s.Node.Lost()
+	for _, id := range lost.IDs { // all founders of a restored cluster report the same, which counts once
+		if at := decision.Time(lost.At); !s.reportLoss(ctx, id, at-loss.Lag, at) {
+			return
+		}
+	}
+	if err == nil {
+		err = s.Node.ForgetLost()
+	}
+	if err != nil {
+		s.Log.Warn().Err(err).Msg("trainings may not know which decisions a restore or a recovery lost")
+	}
+	s.start.members.Store(true)
+}
+
+// reportLoss replicates that a node lost decisions, and reports whether that is done. It waits for the
+// cluster's level: the command would end the time in which an upgrade can be rolled back.
+func (s *Outcomes) reportLoss(ctx context.Context, node string, through, started decision.Time) bool {
+	if !s.Machine.Directory.SilentFamilies().Any() {
+		return true
+	}
+	if !s.hasLevel(loss.Level) {
+		return false
+	}
+	lost := loss.Loss{Node: decision.NodeNumber(node), Through: through, Started: started}
+	if _, _, err := core.Do[machine.Nothing](ctx, s.Core, &command.Header{Kind: loss.KindReport}, lost); err != nil {
+		s.Log.Debug().Err(err).Msg("the loss of decisions waits to be recorded")
+		return false
+	}
+	s.Log.Warn().Str("member", node).Stringer("at", through).Msg("a node lost its pending decisions; experiments and trainings of models that learn from silence leave them out")
+	return true
+}

@@ -42,6 +42,7 @@ type Status struct {
 	Ready       bool
 	Problem     string // why it is not ready
 	Level       uint8
+	LevelsAhead int `metric:"build_levels_ahead" help:"How many levels the build of this node is ahead of the log: above 0 while a member has an older build or does not answer, and in the rollback window."`
 	Version     string
 	Cluster     string // the cluster's id; empty: not known
 	// ClockSkew is how far this node's clock is ahead of what most voters' clocks say,
@@ -75,8 +76,9 @@ func (n *Node) Status() Status {
 		LeaderID: leader, LeaderAddress: leaderAddress,
 		LastIndex: n.raft.LastIndex(), CommitIndex: n.raft.CommitIndex(), AppliedIndex: n.AppliedIndex(),
 		HighWater: n.dir.HighWater.Index(), LastContact: -1,
-		DiskFull:  n.full.is.Load(),
-		ClockSkew: millis(n.clock.skew.Load()), ClockSteps: millis(n.fsm.Time().Steps),
+		LevelsAhead: int(n.cfg.Level) - int(n.Level()),
+		DiskFull:    n.full.is.Load(),
+		ClockSkew:   millis(n.clock.skew.Load()), ClockSteps: millis(n.fsm.Time().Steps),
 		LeaderChanges: n.leaderChanges.Load(), LogWrites: n.logWrites.Read(), Commits: n.commits.Read(),
 	}
 	for _, m := range n.raft.GetConfiguration().Configuration().Servers {

@@ -208,8 +208,15 @@ func OfMember(n *api.NodeStatus) (found []Ailment) {
 
 // OfCluster returns the ailments that the members report, and those of their number.
 func OfCluster(s *api.ClusterStatus) (found []Ailment) {
-	voters := 0
+	voters, newest := 0, uint8(0)
 	for _, n := range s.Nodes {
+		newest = max(newest, n.Level)
+	}
+	for _, n := range s.Nodes {
+		if n.Level > 0 && n.Level < newest { // 0: it does not answer
+			what := fmt.Sprintf("node %s: its build has level %d, so the log cannot reach level %d", n.ID, n.Level, newest)
+			found = append(found, Ailment{"upgrade-and-roll-back", what, "finish the upgrade, or roll the other nodes back"})
+		}
 		if n.Role != "nonvoter" {
 			voters++
 		}

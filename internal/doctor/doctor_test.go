@@ -186,3 +186,15 @@ func TestDoctorReplacesNoNodeWithoutAQuorum(t *testing.T) {
 		}
 	}
 }
+
+func TestDoctorSeesAnOlderBuild(t *testing.T) {
+	for levels, want := range map[[3]uint8]int{{13, 13, 13}: 0, {12, 12, 12}: 0, {13, 0, 13}: 0, {13, 12, 13}: 1, {12, 12, 13}: 2} {
+		s := api.ClusterStatus{Leader: "n1"}
+		for _, level := range levels {
+			s.Nodes = append(s.Nodes, api.NodeStatus{Role: "voter", Healthy: true, Level: level})
+		}
+		if got := OfCluster(&s); len(got) != want {
+			t.Errorf("levels %v: got %v, want %d ailments", levels, got, want)
+		}
+	}
+}

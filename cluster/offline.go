@@ -77,8 +77,11 @@ func RestoreBackup(f Founders, backup io.Reader) (*snapshot.Manifest, error) {
 // callers that write into the directory before Open.
 func CheckRestored(dataDir string) error { return datadir.CheckRestored(dataDir) }
 
-// Lost returns the members that a restore or a recovery left behind, until ForgetLost.
-func (n *Node) Lost() (datadir.Lost, error) { return datadir.ReadLost(n.cfg.DataDir) }
+// LostMembers is a data directory, asked for the members that a restore or a recovery left behind.
+type LostMembers string
 
-// ForgetLost notes that the loss of these members is dealt with.
-func (n *Node) ForgetLost() error { return datadir.ForgetLost(n.cfg.DataDir) }
+// Read returns them, until Forget.
+func (dir LostMembers) Read() (datadir.Lost, error) { return datadir.ReadLost(string(dir)) }
+
+// Forget notes that their loss is dealt with.
+func (dir LostMembers) Forget() error { return datadir.ForgetLost(string(dir)) }

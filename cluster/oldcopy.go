@@ -89,12 +89,6 @@ func (n *Node) mayElect(candidate, peer string) bool {
 	return n.caughtUp.Load() || n.witness.Heard(peer) || n.raft.LastIndex() == 0 // a founder knows no members yet
 }
 
-// MarkOf returns which data a node id stands for, and how far this node saw it apply the log. Either
-// is zero while it is not known.
-func (n *Node) MarkOf(id string) witness.Mark {
-	return witness.Mark{Data: n.fsm.Roster().Get(id).Incarnation, Index: n.witness.Marks(n.knows)[id].Index}
-}
-
 // StartedOld says whether this node started from an older copy of its data directory. That is known
 // when it leads or has heard the leader's note.
 func (n *Node) StartedOld() (old, known bool) {

@@ -9,6 +9,7 @@ import (
 	"github.com/praetor-engine/praetor/cluster/commit"
 	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/cluster/logstore"
+	"github.com/praetor-engine/praetor/cluster/witness"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
@@ -28,6 +29,8 @@ type Status struct {
 	LeaderID      string `metric:"leader_known" help:"1 while this node knows a leader."`
 	LeaderAddress string
 	Members       []Member
+	// Marks has, by id, the data of each member, and how far this node saw it apply the log; zero: not known.
+	Marks         map[string]witness.Mark
 	LastIndex     uint64 // of the log
 	CommitIndex   uint64
 	AppliedIndex  uint64 `metric:"applied_index" help:"Log index up to which everything is visible to reads."`
@@ -81,10 +84,13 @@ func (n *Node) Status() Status {
 		ClockSkew:   millis(n.clock.skew.Load()), ClockSteps: millis(n.fsm.Time().Steps),
 		LeaderChanges: n.leaderChanges.Load(), LogWrites: n.logWrites.Read(), Commits: n.commits.Read(),
 	}
+	s.Marks = n.witness.Marks(n.knows)
 	for _, m := range n.raft.GetConfiguration().Configuration().Servers {
+		id := string(m.ID)
+		s.Marks[id] = witness.Mark{Data: n.fsm.Roster().Get(id).Incarnation, Index: s.Marks[id].Index}
 		s.Members = append(s.Members, Member{
-			ID: string(m.ID), Address: string(m.Address),
-			Voter: m.Suffrage == raft.Voter, Leader: string(m.ID) == leader,
+			ID: id, Address: string(m.Address),
+			Voter: m.Suffrage == raft.Voter, Leader: id == leader,
 		})
 	}
 	if infos, err := n.dir.Snapshots.Store.List(); err == nil && len(infos) > 0 {

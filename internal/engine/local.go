@@ -88,7 +88,7 @@ func (l *localState) core(config *Config, node *cluster.Node, log zerolog.Logger
 	}
 	return &core.Core{
 		NodeID: config.Cluster.NodeID, Version: config.Cluster.Version, Log: log, Node: node, Machine: l.machine,
-		Memory: core.NewMemory(config.MaxMemory, l.machine), Checker: l.checker,
+		Memory: core.NewMemory(config.MaxMemory, l.machine), Checker: l.checker, LostMembers: cluster.LostMembers(config.Cluster.DataDir),
 		Credentials: core.NewCredentials(config.Credentials, config.Cluster.DataDir, several, log),
 	}
 }

@@ -136,7 +136,7 @@ func TestAnOlderCopyCountsNoSilenceAgain(t *testing.T) {
 		t.Fatalf("after a restart: got %d silent decisions and the losses %v, want 180 and none", got, n.losses())
 	}
 	applied := n.Node.AppliedIndex()
-	until(t, n.ctx, func() bool { return lead.Node.MarkOf(n.NodeID).Index >= applied })
+	until(t, n.ctx, func() bool { return lead.Node.Status().Marks[n.NodeID].Index >= applied })
 	n.stop()
 	n.dir = older
 	n = n.again(t)

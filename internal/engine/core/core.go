@@ -23,6 +23,7 @@ type Core struct {
 	Version     string // of the build
 	Log         zerolog.Logger
 	Node        *cluster.Node
+	LostMembers cluster.LostMembers
 	Machine     *machine.Machine
 	Memory      *Memory
 	Checker     *Checker

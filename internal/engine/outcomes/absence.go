@@ -70,8 +70,9 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 	s, present := a.outcomes, map[member]bool{}
 	question := pending.AppendQuestions([]byte{AskDecisions}, 0, "", nil)
-	for _, m := range s.Node.Status().Members {
-		data := s.Node.MarkOf(m.ID).Data
+	status := s.Node.Status()
+	for _, m := range status.Members {
+		data := status.Marks[m.ID].Data
 		if m.ID == s.NodeID || !data.Known() {
 			continue
 		}

@@ -60,14 +60,14 @@ func (s *Outcomes) reportLosses(ctx context.Context) {
 	if s.start.members.Load() {
 		return
 	}
-	lost, err := s.Node.Lost()
+	lost, err := s.LostMembers.Read()
 	for _, id := range lost.IDs { // all founders of a restored cluster report the same, which counts once
 		if at := decision.Time(lost.At); !s.reportLoss(ctx, id, at-loss.Lag, at) {
 			return
 		}
 	}
 	if err == nil {
-		err = s.Node.ForgetLost()
+		err = s.LostMembers.Forget()
 	}
 	if err != nil {
 		s.Log.Warn().Err(err).Msg("trainings may not know which decisions a restore or a recovery lost")

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster"
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -23,13 +24,13 @@ func (n *node) losses() []loss.Loss {
 }
 
 // wantOnlyNewRows makes 300 decisions, ends all windows, and wants a training to have these alone.
-func (n *node) wantOnlyNewRows(model string, at decision.Time) {
+func (n *node) wantOnlyNewRows(model *catalogue.Model, at decision.Time) {
 	n.t.Helper()
 	n.everyTenthAccepts(model, 300, at)
 	later := now() + 2*learn.DefaultRewardWindow
 	n.Outcomes.RecordSilence(n.ctx, later)
 	n.Training.Clock = func() time.Time { return time.UnixMilli(int64(later)) }
-	if rows := n.train(model).SampleCount; rows != 300 {
+	if rows := n.train(model.ID).SampleCount; rows != 300 {
 		n.t.Errorf("a training has %d rows, want the 300 decisions after the loss", rows)
 	}
 }
@@ -45,14 +46,15 @@ func testARestoreLosesOpenDecisions(t *testing.T, clientIDs bool) {
 	old := fresh(t).naming(clientIDs)
 	m := old.model("m", decision.ContextualBandit)
 	x := old.experiment(definition("e", "active", m.ID, 50, old.model("other", decision.ContextualBandit, "family", `"`+m.Family+`"`).ID, 50))
-	old.everyTenthAccepts(m.ID, 200, now())
+	old.everyTenthAccepts(m, 200, now())
 	dir := filepath.Join(t.TempDir(), "restored")
 	must(cluster.RestoreBackup(cluster.Founders{DataDir: dir, NodeID: "fresh"}, bytes.NewReader(old.backup())))
 	n := start(t, dir, func(c *Config) { c.Cluster.NodeID = "fresh" }).naming(clientIDs)
 	n.tenant = old.tenant
-	n.wantOnlyNewRows(m.ID, now()+3000)
-	if v := n.resultsAt(x.ID, now()+2*learn.DefaultRewardWindow).Variants[0]; v.Samples != 300 || v.Positives != 30 {
-		t.Errorf("the experiment has %d successes of %d, want 30 of 300", v.Positives, v.Samples)
+	n.wantOnlyNewRows(m, now()+3000)
+	v := n.resultsAt(x.ID, now()+2*learn.DefaultRewardWindow).Variants
+	if successes, samples := v[0].Positives+v[1].Positives, v[0].Samples+v[1].Samples; successes != 30 || samples != 300 {
+		t.Errorf("the experiment has %d successes of %d, want 30 of 300", successes, samples)
 	}
 	n = n.restart(t)
 	n.Outcomes.RecordSilence(n.ctx, now())
@@ -62,10 +64,10 @@ func testARestoreLosesOpenDecisions(t *testing.T, clientIDs bool) {
 }
 
 // decidedAtAFollower is a cluster in which a follower has 200 open decisions.
-func decidedAtAFollower(t *testing.T) (lead, follower *node, model string) {
+func decidedAtAFollower(t *testing.T) (lead, follower *node, model *catalogue.Model) {
 	lead, others := leader(t, trio(t))
 	lead.tenant, others[0].tenant = "t1", "t1"
-	model = lead.model("m", decision.ContextualBandit).ID
+	model = lead.model("m", decision.ContextualBandit)
 	if err := others[0].Barrier(lead.ctx); err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func TestOptimizationsBelowLevel13(t *testing.T) {
 		t.Errorf("one more event: got %+v, %v, want no room", r, err)
 	}
 	n.trainedModel(o.ModelID)
-	if v, ok := n.Optimizations.Verdict("t1", o.ID); !ok || v.Variant == factorial.Baseline || n.Node.Level() >= command.LevelWinner {
+	if v := must(n.Optimizations.Results(n.ctx, "t1", o.ID)).Trained.Verdict(); v.Variant == factorial.Baseline || n.Node.Level() >= command.LevelWinner {
 		t.Errorf("got %+v at level %d, want the winner by chance: a variant that was never shown", v, n.Node.Level())
 	}
 

@@ -207,3 +207,27 @@ func TestDaysWithoutAHoldoutAreNotCompared(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+// One visitor reloads 1000 times and never converts, next to 1000 others of whom every tenth does
+// after an hour. However old its exposures are, they count for maxWeight trials at most.
+func TestAHeavyVisitorOfAnyAgeMovesNoRate(t *testing.T) {
+	const now = 3 * dayMillis
+	for _, age := range []int64{1000, hourMillis, 30 * hourMillis} {
+		table, w := batch(t, Rules{Window: dayMillis}, now, nil), workspace{}
+		for i := range int64(1000) {
+			var rewards []Reward
+			if i%10 == 0 {
+				rewards = []Reward{{At: i + hourMillis, Value: millionths}}
+			}
+			w.count(table, []Exposure{{At: i}}, rewards)
+		}
+		reloads := make([]Exposure, 1000)
+		for i := range reloads {
+			reloads[i].At = now - age - int64(i)
+		}
+		w.count(table, reloads, nil)
+		if o := table.Weighted()[0]; math.Abs(o.Sum/o.Trials()-0.1) > 0.002 {
+			t.Errorf("reloads of %d ms ago: got %.1f of %.1f, want a rate of 0.1", age, o.Sum, o.Trials())
+		}
+	}
+}

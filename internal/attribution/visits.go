@@ -16,7 +16,7 @@ const maxWeight = 10
 // so the order of the visitors does not matter. They are no part of the stored state.
 type visits struct {
 	classes map[class]*classCounts // by variant
-	heavy   map[class]*counts      // by variant and cell, of visitors with more than maxWeight
+	heavy   map[timed]*counts      // by variant, cell and moment, of visitors with more than maxWeight
 	timed   map[timed]*counts      // incomplete if there are more than maxTimed
 	visitor []visit                // of the one who is being counted
 }
@@ -64,7 +64,10 @@ func (v *visits) next() {
 				entry(&v.timed, timed{class{x.place, max(n, maxWeight)}, x.moment, x.turn}).give(x.value)
 			}
 			if n > maxWeight {
-				entry(&v.heavy, class{x.place, n}).give(x.value)
+				if x.age == mature {
+					x.slot = 0 // they all have their rewards
+				}
+				entry(&v.heavy, timed{class: class{x.place, n}, moment: x.moment}).give(x.value)
 			}
 		}
 		const most = 1000 * maxAmount // fits into 64 bits
@@ -125,11 +128,12 @@ func (c *counts) around(m float64) float64 {
 // exposures of one visitor are alike. Visitors whom a tracker has forgotten are taken to be like
 // those that it remembers. The season is taken out.
 func (t *Table) Weighted() []factorial.Observed {
-	type sums struct{ n, sum, square float64 }
-	excess, unit := map[place]sums{}, t.rules.unit()
-	for _, k := range slices.SortedFunc(maps.Keys(t.visits.heavy), class.compare) {
+	type sums struct{ n, trials, sum, square float64 }
+	excess, unit, ripeness := map[place]sums{}, t.rules.unit(), t.shares()
+	for _, k := range slices.SortedFunc(maps.Keys(t.visits.heavy), timed.compare) {
 		c, x, share := t.visits.heavy[k], excess[k.place], 1-k.weight()
-		excess[k.place] = sums{x.n + share*float64(c.n), x.sum + share*c.sum.float()*unit, x.square + share*c.square.float()*unit*unit}
+		n := share * float64(c.n)
+		excess[k.place] = sums{x.n + n, x.trials + n*ripeness(k.moment), x.sum + share*c.sum.float()*unit, x.square + share*c.square.float()*unit*unit}
 	}
 	observed, effects := t.Observed(), t.visits.designEffects()
 	for i := range observed {
@@ -140,7 +144,7 @@ func (t *Table) Weighted() []factorial.Observed {
 		}
 		n := float64(o.N)
 		scale := min(1/effect, n/(n-x.n))
-		trials := o.Trials() * (n - x.n) / n * scale
+		trials := max(o.Trials()-x.trials, 0) * scale
 		o.Sum, o.SumSq = (o.Sum-x.sum)*scale, max(o.SumSq-x.square, 0)*scale
 		if !t.rules.Numeric { // no rate is above 1
 			trials = max(trials, o.Sum)

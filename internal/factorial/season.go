@@ -24,6 +24,8 @@ const (
 	maxLosses = 0.1
 	// leastWorth is what is left of observations that share no slot with any other.
 	leastWorth = 1e-3
+	// maxSlots bounds the cost, which grows with the cube of the slots. More are joined.
+	maxSlots = 512
 
 	fitRounds, fitTolerance = 2000, 1e-7
 	worthRounds             = 20
@@ -55,15 +57,21 @@ func Adjust(observed []Observed, numeric bool, series ...Series) {
 		return
 	}
 	var s Series
-	for _, kind := range series {
-		s = append(s, kind.joined(totals, slotRewards*trials*squares/(sum*sum))...)
+	for enough := slotRewards * trials * squares / (sum * sum); ; enough *= 2 {
+		s = nil
+		for _, kind := range series {
+			s = append(s, kind.joined(totals, enough)...)
+		}
+		if len(s) <= maxSlots || !(enough > 0 && enough < math.Inf(1)) {
+			break
+		}
 	}
 	if len(s) < 2 {
 		return
 	}
 	effects := s.fit(totals, seasonPrior*squares/sum)
 	exposed := s.exposed(effects, make([]float64, len(totals)))
-	for i, worth := range s.worth(effects, exposed) {
+	for i, worth := range s.evidence(observed, effects, exposed) {
 		if !(exposed[i] > 0) {
 			continue
 		}
@@ -154,34 +162,4 @@ func (s Series) exposed(effects, out []float64) []float64 {
 		}
 	}
 	return out
-}
-
-// worth returns how many trials w of a single slot would compare each Observed with the others as
-// well as its trials n in all slots do. A slot that it has alone adds nothing.
-//
-//	w_i·(1 − w_i/Σw) = Σ_t s_t·n_it·(1 − n_it/n_t)
-func (s Series) worth(effects, exposed []float64) []float64 {
-	information := make([]float64, len(exposed))
-	for t, slot := range s {
-		all := 0.0
-		for _, p := range slot {
-			all += p.Trials
-		}
-		for _, p := range slot {
-			information[p.Of] += effects[t] * p.Trials * (1 - p.Trials/all)
-		}
-	}
-	worth := slices.Clone(exposed)
-	for range worthRounds {
-		all := 0.0
-		for _, w := range worth {
-			all += w
-		}
-		for i, w := range worth {
-			if w < all {
-				worth[i] = min(max(information[i]*all/(all-w), leastWorth*exposed[i]), exposed[i])
-			}
-		}
-	}
-	return worth
 }

@@ -71,12 +71,13 @@ type Optimization struct {
 
 // Winner is what an optimization serves when it is completed, by its last training.
 type Winner struct {
-	Number   int                `json:"variant_number,omitempty"` // 0: the contexts have different winners
-	ProbBest float64            `json:"prob_best"`                // the chance that a visitor's winner is the best variant
-	Warning  bool               `json:"warning"`                  // it is not shown to be best
-	Reason   string             `json:"reason,omitempty"`         // of the warning
-	Days     *WinnerDaysWarning `json:"days_warning,omitempty"`   // with the reason WinnerDays
-	Contexts []ContextWinner    `json:"contexts,omitempty"`       // if Number is 0: the 20 that were seen most
+	Number   int                `json:"variant_number,omitempty"`        // 0: the contexts have different winners
+	ProbBest float64            `json:"prob_best"`                       // the chance that a visitor's winner is the best variant
+	Warning  bool               `json:"warning"`                         // it is not shown to be best
+	Reason   string             `json:"reason,omitempty"`                // of the warning
+	Days     *WinnerDaysWarning `json:"days_warning,omitempty"`          // with the reason WinnerDays
+	Slower   int                `json:"slower_variant_number,omitempty"` // with the reason WinnerDelays
+	Contexts []ContextWinner    `json:"contexts,omitempty"`              // if Number is 0: the 20 that were seen most
 }
 
 // The reasons of a Winner's warning. It has the first one that applies.
@@ -84,6 +85,7 @@ const (
 	WinnerDays   = "days"         // some days contradict it
 	WinnerLate   = "late_rewards" // many rewards came after the conversion window
 	WinnerChance = "chance"       // it may lead by chance
+	WinnerDelays = "delays"       // it may only lead because the rewards of a rival take longer
 )
 
 func (w *Winner) String() string {
@@ -100,6 +102,8 @@ func (w *Winner) String() string {
 		why = w.Days.String()
 	case w.Reason == WinnerLate:
 		why = "many rewards came after the conversion window, and do not count"
+	case w.Reason == WinnerDelays:
+		why = fmt.Sprintf("the rewards of variant %d take longer, and the exposures that have had enough time do not show that it is worse. Let it run, and train again", w.Slower)
 	}
 	return text + ". It is NOT SHOWN TO BE BEST: " + why
 }

@@ -21,6 +21,8 @@ func answerOfWinner(r *optimizations.Results) *api.Winner {
 		w.Reason = api.WinnerLate
 	case !v.Shown:
 		w.Reason = api.WinnerChance
+	case r.Slower != nil:
+		w.Reason, w.Slower = api.WinnerDelays, *r.Slower+1
 	}
 	w.Warning = w.Reason != ""
 	if w.Number == 0 {

@@ -112,3 +112,31 @@ func TestWinnersByContext(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestAWinnerWithASlowerRivalHasAWarning(t *testing.T) {
+	a, now := startAPI(t), time.Now().UTC()
+	at := func(events []string, hoursAgo time.Duration) []string {
+		for i := range events {
+			events[i] = strings.Replace(events[i], longAgo, now.Add(-hoursAgo*time.Hour).Format(time.RFC3339), 1)
+		}
+		return events
+	}
+	body := strings.Replace(fmt.Sprintf(pageBody, "mab", 0), `{"name"`, `{"excluded_combinations":[{"headline":"long"}],"name"`, 1)
+	for delay, want := range map[time.Duration]string{1: `"warning":false}`, 6: `"warning":true,"reason":"delays","slower_variant_number":2}`} {
+		o, who := a.optimization(body), func(i int) string { return fmt.Sprint(delay, i) }
+		first, ofFirst := seen(o.ID, `{"headline":"short","badge":false}`, 0, 200, 90, who)
+		second, ofSecond := seen(o.ID, `{"headline":"short","badge":true}`, 200, 200, 30, who)
+		a.ingested("exposures", at(append(first, second...), 10))
+		a.ingested("rewards", append(at(ofFirst, 9), at(ofSecond, 10-delay)...))
+		a.must(200, post, "/api/v2/models/"+o.ModelID+"/train", a.editor, "{}")
+		var results, completed struct{ Winner json.RawMessage }
+		a.must(200, get, "/api/v2/optimizations/"+o.ID+"/results", a.viewer, "").into(t, &results)
+		a.must(200, "PATCH", "/api/v2/optimizations/"+o.ID, a.editor, `{"status":"completed"}`).into(t, &completed)
+		for _, got := range []string{string(results.Winner), string(completed.Winner)} {
+			if !strings.Contains(got, want) {
+				t.Errorf("after %d hours: got %s, want %s", delay, got, want)
+			}
+		}
+		a.must(200, "PATCH", "/api/v2/optimizations/"+o.ID, a.editor, `{"status":"archived"}`)
+	}
+}

@@ -25,6 +25,7 @@ func TestResultsWarnOfAWinnerThatIsNotShownToBeBest(t *testing.T) {
 		"variant 2 is behind variant 1: 0.1000 against 0.2000": {Number: 2, Warning: true, Days: &api.WinnerDaysWarning{
 			Leader: api.RatesOfDays{Number: 2, Rate: 0.1}, Rival: api.RatesOfDays{Number: 1, Rate: 0.2},
 		}},
+		"the rewards of variant 2 take longer":      {Number: 1, Warning: true, Reason: api.WinnerDelays, Slower: 2},
 		"variant 2 for device=phone":                {Contexts: []api.ContextWinner{{Context: map[string]any{"device": "phone"}, Number: 2}}},
 		"by context, best with a chance of 0.995\n": {ProbBest: 0.995},
 	} {

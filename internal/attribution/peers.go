@@ -28,7 +28,10 @@ type OfPeers struct {
 
 // Peers divides the exposures that are ripe and whose day is known, the newest first.
 // With pooled, contexts are ignored.
-func (t *Table) Peers(pooled bool) (all []Peers) {
+func (t *Table) Peers(pooled bool) []Peers { return t.PeersFrom(0, pooled) }
+
+// PeersFrom is Peers of the exposures that have at least an age.
+func (t *Table) PeersFrom(age Age, pooled bool) (all []Peers) {
 	if len(t.visits.timed) > maxTimed {
 		return nil
 	}
@@ -39,7 +42,9 @@ func (t *Table) Peers(pooled bool) (all []Peers) {
 		}
 		entry(&counted, k).add(*c)
 	}
-	maps.DeleteFunc(counted, func(k timed, _ *counts) bool { return k.slot == undated || share(k.moment) < ripe })
+	maps.DeleteFunc(counted, func(k timed, _ *counts) bool {
+		return k.slot == undated || Age(k.age) < age || share(k.moment) < ripe
+	})
 	group := func(a, b timed) int {
 		return cmp.Or(cmp.Compare(b.slot, a.slot), cmp.Compare(a.turn, b.turn), cmp.Compare(a.cell, b.cell))
 	}

@@ -77,6 +77,7 @@ type Table struct {
 	recent recentDelays // with first touch
 	// uncompared has the remembered exposures of periods without a holdout.
 	uncompared map[dayPlace]*counts
+	timings    map[timingPlace]*timingCounts
 }
 
 // youngPlace is where young exposures are counted.
@@ -150,6 +151,7 @@ func (t *Table) survey(j *Journey) {
 	}
 	t.visits.next()
 	t.late.add(&t.rules, j)
+	t.addTiming(j)
 	t.leads.add(&t.rules, j)
 	t.strata.add(&t.rules, j.touches)
 	if t.rules.First {

@@ -30,7 +30,7 @@ type Rates struct {
 // in which it wins. It returns the clearest doubt, or nil.
 // Cost: O(days²) for each pair of a winner and a rival, of the days on which both were shown.
 func (p *Plan) CheckDays(trained *posterior.Trained, table *attribution.Table) (clearest *Doubt) {
-	duels, errors := p.duels(trained, table), 0.0
+	duels, errors := p.duels(trained, table.Peers(p.Model == posterior.MAB)), 0.0
 	for _, x := range duels {
 		unit := x.unit()
 		if unit == 0 { // neither brought anything
@@ -65,9 +65,9 @@ type side struct {
 
 // duels matches the winners with their rivals among peers. A bandit moves traffic, so both get the same
 // weight there, n₁n₂/(n₁+n₂) (N. Mantel, W. Haenszel, Journal of the National Cancer Institute 22, 1959).
-func (p *Plan) duels(trained *posterior.Trained, table *attribution.Table) (all []*duel) {
+func (p *Plan) duels(trained *posterior.Trained, groups []attribution.Peers) (all []*duel) {
 	known := map[[2]int]*duel{}
-	for _, peers := range table.Peers(p.Model == posterior.MAB) {
+	for _, peers := range groups {
 		winner := trained.Winner(peers.Cell)
 		at, shown := slices.BinarySearchFunc(peers.Variants, winner, func(v attribution.OfPeers, w int) int { return cmp.Compare(v.Variant, w) })
 		if !shown {

@@ -150,6 +150,7 @@ state("opposite winners by context are a difference", async ({ page, api, says }
   const then = async (change, ...patterns) => { change(); await page.reload(); return says("", ...patterns); };
   await then(() => Object.assign(json.measured_lift, { lift_percent: -42, se: 3, p_value: 0 }), /Worse than the baseline by 42\.0\s% so far, but/, /Trying worse variants/);
   await then(() => Object.assign(json.winner, { warning: true, reason: "late_rewards" }), /late rewards could change which is best/);
+  await then(() => Object.assign(json.winner, { reason: "delays", slower_variant_number: 2 }), /slower rewards could change which is best/);
   await then(() => (json.variants[0].exposures += 2000), /It knew 480 of 2\s480 visits/);
   const day = (date, conversions) => ({ date, treated: { exposures: 200, conversions }, holdout: { exposures: 0 }, variants: [{ number: 1, exposures: 200, conversions }] });
   await then(() => (json.days = [day("2026-01-02", 0), day("2026-01-01", 40)]), /No reward for visits after 1 Jan/);

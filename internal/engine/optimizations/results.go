@@ -63,6 +63,8 @@ type Results struct {
 	Days []OfDay
 	// Doubt is nil unless some days contradict a winner of the last training.
 	Doubt *optimization.Doubt
+	// Slower is nil unless a variant may only be behind a winner because its rewards take longer.
+	Slower *int
 }
 
 // OfDay is what the exposures of a variant on one day brought.
@@ -110,6 +112,9 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 		r.NoLift, r.Late, r.Early = r.Lift.Reason(seen.Table.Visitors(true)), seen.Table.Late(), seen.Table.Early()
 		if r.Trained != nil {
 			r.Doubt = rt.Plan.CheckDays(r.Trained, seen.Table)
+			if rival, found := rt.Plan.CheckDelays(r.Trained, seen.Table); found {
+				r.Slower = &rival
+			}
 		}
 	}
 	return r, nil

@@ -1,0 +1,120 @@
+package optimization
+
+import (
+	"cmp"
+	"flag"
+	"math"
+	"math/rand/v2"
+	"strconv"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/attribution"
+	"github.com/praetor-engine/praetor/internal/factorial"
+	"github.com/praetor-engine/praetor/internal/factorial/posterior"
+)
+
+var delayRuns = flag.Int("delay-runs", 1, "optimizations for each case of TestDelaysOfWinnersAgainstTheTruth")
+
+// slowMarket is an optimization with 12 000 visitors and a window of 7 days.
+type slowMarket struct {
+	market          // its delays are exponential
+	days    int     // until the look
+	quick   float64 // the share of the second variant's rewards that have the first one's delays
+	wrong   bool    // the first variant is not the best, so it must not win without a warning
+	waiting bool    // it is the best, but it may be too early to know
+}
+
+// run reports whether the first variant is shown to be best, and whether the delays put a winner in doubt.
+func (m slowMarket) run(t *testing.T, rng *rand.Rand) (first, shown, doubted bool) {
+	const visitors, dayLength = 12_000, 24 * hour
+	plan := m.plan(t)
+	plan.Rules.Window = 7 * dayLength
+	tracker := attribution.NewTracker(plan.Rules)
+	tracker.CountDays(0)
+	var trained *posterior.Trained
+	var table *attribution.Table
+	rewards := make([][]func(), m.days)
+	for day := range m.days {
+		now := int64(day+1) * dayLength
+		for i := range visitors / m.days {
+			id, device, variant := strconv.Itoa(day*visitors+i), rng.IntN(2), rng.IntN(plan.Space.Variants())
+			if trained != nil {
+				if variant, _ = trained.Choose(uint64(device), rng.Uint64()); rng.IntN(10) == 0 {
+					variant = factorial.Baseline
+				}
+			}
+			at, delay := now-1-rng.Int64N(dayLength), m.delays[variant%2]
+			tracker.Expose(id, attribution.Exposure{At: at, Variant: uint16(variant), Cell: uint64(device)}, now)
+			if rng.Float64() < m.quick {
+				delay = m.delays[0]
+			}
+			r := attribution.Reward{At: at + int64(delay*rng.ExpFloat64()*float64(hour)), Value: attribution.Amount(20e6 * math.Exp(rng.NormFloat64()))}
+			if on := int(r.At / dayLength); rng.Float64() < m.truth(variant, device, day) && on < m.days {
+				rewards[on] = append(rewards[on], func() { tracker.Reward(id, r, r.At) })
+			}
+		}
+		for _, reward := range rewards[day] {
+			reward()
+		}
+		if m.bandit || day == m.days-1 {
+			var err error
+			table = tracker.Table(now)
+			o := posterior.Options{Seed: rng.Uint64(), Weighted: table.Weighted(), Draws: 512}
+			if trained, err = posterior.Train(t.Context(), plan.Space, plan.Model, plan.Reward, table.Observed(), o); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	v := trained.Verdict()
+	_, doubted = plan.CheckDelays(trained, table)
+	return v.Variant == 0, v.Shown, doubted
+}
+
+// A variant that only leads because it is quick must have a warning. A true winner should have none.
+func TestDelaysOfWinnersAgainstTheTruth(t *testing.T) {
+	equal, second, first := rates(0.2, 0.2), rates(0.2, 0.23), rates(0.2, 0.15)
+	slow, same := [2]float64{1, 36}, [2]float64{36, 36}
+	all, bad := map[bool]int{}, map[bool]int{} // by whether the first variant is wrong
+	for _, m := range []slowMarket{
+		{market: market{name: "slow is better, day 1", truth: second, delays: slow}, days: 1, wrong: true},
+		{market: market{name: "slow is better", truth: second, delays: slow}, wrong: true},
+		{market: market{name: "slow is better, amounts", truth: second, delays: slow, numeric: true}, wrong: true},
+		{market: market{name: "slow is better, cmab", truth: second, delays: slow, cmab: true}, wrong: true},
+		{market: market{name: "slow is better, bandit", truth: second, delays: slow, bandit: true}, wrong: true},
+		{market: market{name: "slow is equal, day 14", truth: equal, delays: slow}, days: 14, wrong: true},
+		{market: market{name: "equal, 18 and 36 hours", truth: equal, delays: [2]float64{18, 36}}, wrong: true},
+		{market: market{name: "equal, a third is slow, day 2", truth: equal, delays: slow}, days: 2, quick: 2.0 / 3, wrong: true},
+		{market: market{name: "same delays", truth: first, delays: same}},
+		{market: market{name: "same delays, bandit", truth: first, delays: same, bandit: true}},
+		{market: market{name: "same delays, 8 variants", truth: rates(0.25, 0.15, 0.15, 0.15, 0.15, 0.15, 0.15, 0.15), variants: 8, delays: same}},
+		{market: market{name: "winner is slow", truth: rates(0.2, 0.1), delays: [2]float64{36, 1}}},
+		{market: market{name: "worse, 1 and 3 hours", truth: first, delays: [2]float64{1, 3}}},
+		{market: market{name: "slow is worse, day 14", truth: first, delays: slow}, days: 14},
+		{market: market{name: "slow is worse", truth: first, delays: slow}, waiting: true},
+		{market: market{name: "slow is worse, bandit, day 14", truth: first, delays: slow, bandit: true}, days: 14, waiting: true},
+	} {
+		if m.waiting && *delayRuns < 10 {
+			continue
+		}
+		m.days = cmp.Or(m.days, 5)
+		rng, sure, warned := rand.New(rand.NewPCG(16, 1)), 0, 0
+		t.Run(m.name, func(t *testing.T) {
+			for range *delayRuns {
+				first, shown, doubted := m.run(t, rng)
+				sure, warned = sure+count(first && shown), warned+count(first && shown && doubted)
+			}
+			t.Logf("%-30s the first variant is above 0.99 in %3d, of these with a warning %3d", m.name, sure, warned)
+		})
+		switch {
+		case m.wrong:
+			all[true], bad[true] = all[true]+*delayRuns, bad[true]+sure-warned
+		case !m.waiting:
+			all[false], bad[false] = all[false]+*delayRuns, bad[false]+warned
+		}
+	}
+	for wrong, n := range all {
+		if 10*bad[wrong] > n {
+			t.Errorf("wrong winner %v: got %d of %d with the wrong warning, want at most 10 %%", wrong, bad[wrong], n)
+		}
+	}
+}

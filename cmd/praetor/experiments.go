@@ -171,7 +171,7 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 	if err := printLate(w, r.Variants); err != nil {
 		return err
 	}
-	var open, excess uint64
+	var samples, open, excess uint64
 	for _, v := range r.Variants {
 		if v.DaysWarning != nil {
 			fmt.Fprintf(w, "\ndays         %s\n", v.DaysWarning)
@@ -179,7 +179,10 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 		for _, h := range v.HeldBack {
 			fmt.Fprintf(w, "\nnot promoted %s: %s\n", v.Variant, h.Message)
 		}
-		open, excess = open+v.Open, excess+v.Excess
+		samples, open, excess = samples+v.Samples, open+v.Open, excess+v.Excess
+	}
+	if r.Status == "active" && samples+open == 0 {
+		fmt.Fprintln(w, "\nno samples   outcomes count for customers whom the experiment has served or assigned: rank by the family with a customerId, or ask …/assignment first if you choose the model yourself")
 	}
 	if excess > 0 {
 		fmt.Fprintf(w, "\nleft out     %d outcomes of customers who answer far more often than others; --by-day has them\n", excess)

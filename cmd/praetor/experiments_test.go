@@ -64,3 +64,22 @@ func TestResultsNameTheDaysInDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestResultsWithoutSamplesSayWhatCounts(t *testing.T) {
+	for _, c := range []struct {
+		status string
+		second api.VariantResult
+		want   bool
+	}{
+		{"active", api.VariantResult{}, true},
+		{"active", api.VariantResult{Samples: 1}, false},
+		{"active", api.VariantResult{Open: 1}, false},
+		{"paused", api.VariantResult{}, false},
+	} {
+		var out strings.Builder
+		err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Status: c.status, Variants: []api.VariantResult{{}, c.second}})
+		if err != nil || strings.Contains(out.String(), "/assignment first") != c.want {
+			t.Errorf("%s: got %q, %v, want the hint: %v", c.status, out.String(), err, c.want)
+		}
+	}
+}

@@ -337,7 +337,7 @@ state("a test may not be stopped when one variant gets no yes any more", async (
 
 state("a test without answers for days says so", async ({ api, says }) => {
   const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString(), { id, ids } = await experiment(api, { Old: 0, Same: 0, Third: 0 }, 0, [], ago(6));
-  await says(`tests/${id}`, /Not decided: no answer since/);
+  await says(`tests/${id}`, /Not decided: no answer since/, /ask for the assignment first/);
   await api("POST", "v1/respond/bulk", { outcomes: await times(30, (i) => ({ customerId: `c${i}`, offerId: "card", modelId: ids[i % 3], outcome: "dismiss", timestamp: ago(4) })) });
   assert.doesNotMatch(await says(`tests/${id}`, /Not decided: no answer since/), /Let it run/);
   await says("today", /Not decided: no answer since/);

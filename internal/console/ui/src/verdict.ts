@@ -156,13 +156,14 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (over) return { answer: "No difference was shown", text: "The variants differ by no more than chance explains.", decided: false };
   if (e.status === "paused") return { answer: "Paused, and not decided yet", text: "Everybody gets the champion, and nothing counts until the test goes on.", decided: false };
   const silentSince = r.days?.[0]?.date ?? e.startedAt.slice(0, 10);
-  if (days(silentSince) > quietDays) return { answer: `Not decided: no answer since ${day(silentSince)}`, text: "Waiting does not help. Check that your application asks the family for scores, and that its answers arrive.", decided: false, broken: true };
+  const whatCounts = r.variants.some((v: any) => v.samples || v.open) ? "" : " Answers count for customers whom the test has served or assigned: if your application chooses the model itself, it must ask for the assignment first.";
+  if (days(silentSince) > quietDays) return { answer: `Not decided: no answer since ${day(silentSince)}`, text: "Waiting does not help. Check that your application asks the family for scores, and that its answers arrive." + whatCounts, decided: false, broken: true };
   if (r.countedSince && days(r.countedSince) < e.promoteAfterDays) return { answer: "Not decided yet", text: "The counts started again when the split was changed. Let it run.", decided: false };
   const end = ends(e), passed = e.startedAt ? days(e.startedAt) + 1 : 0;
   if (Date.now() < end) {
-    return { answer: `Not decided yet: day ${passed} of ${e.promoteAfterDays}`, text: `${early ? "Each variant needs 100 answers before it can be compared." : "Chance still explains the difference."} Let it run; the verdict says when you may stop.`, decided: false };
+    return { answer: `Not decided yet: day ${passed} of ${e.promoteAfterDays}`, text: `${early ? "Each variant needs 100 answers before it can be compared." : "Chance still explains the difference."} Let it run; the verdict says when you may stop.${whatCounts}`, decided: false };
   }
-  if (early) return { answer: "Too few answers, though its time is up", text: "Each variant needs 100 answers before it can be compared. Check that answers arrive.", decided: false };
+  if (early) return { answer: "Too few answers, though its time is up", text: "Each variant needs 100 answers before it can be compared. Check that answers arrive." + whatCounts, decided: false };
   return { answer: "No difference shown, though its time is up", text: `After ${e.promoteAfterDays} days chance still explains the difference. Keep the champion, or let it run on.`, decided: false };
 }
 

@@ -279,7 +279,7 @@ visit("an answer changes the page by itself", {}, async (page) => {
   const before = await page.locator("h1").innerText();
   await node.api("POST", "v1/respond/bulk", { outcomes: Array.from({ length: 400 }, (_, i) => ({ customerId: `late${i}`, offerId: "cashback", outcome: "accept" })) });
   await node.api("POST", "v1/algorithm-models", { key: "newcomer", name: "Newcomer", modelType: "bayesian" }); // an event
-  await page.waitForFunction((text) => document.querySelector("h1").innerText !== text, before);
+  await page.waitForFunction((text) => (document.querySelector("h1")?.innerText ?? text) !== text, before);
 });
 
 visit("an editor trains, pauses, restores, forgets and deletes", { role: "editor" }, async (page) => {

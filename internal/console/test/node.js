@@ -12,6 +12,9 @@ const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
 /** Text that would run as a script if a page took it for markup. */
 export const hostile = `<img src=x onerror="window.ran=1"><script>window.ran=1</script>'"&amp;`;
 
+/** With SLOW=300 each request of a page waits up to 300 ms. A test that fails then does not wait for what it asserts. */
+const slow = Number(process.env.SLOW);
+
 const operator = "an-operators-key-of-one-test-run";
 
 /** Starts `praetor serve --dev`, waits for what it prints, and makes a tenant next to the demo's. */
@@ -139,6 +142,7 @@ export async function startBrowser() {
       page.on("pageerror", (e) => faults.push(`exception: ${e.message}`));
       page.on("dialog", (d) => { faults.push(`dialog: ${d.message()}`); void d.dismiss(); });
       await context.addInitScript(() => addEventListener("securitypolicyviolation", (e) => console.error(`policy: ${e.violatedDirective} ${e.blockedURI}`)));
+      if (slow) await context.route("**/api/**", (route) => setTimeout(() => route.continue().catch(() => {}), Math.random() * slow));
       if (key) await page.goto(`${node.url}/console/#key=${key}`);
       await page.goto(`${node.url}/console/#/${hash}`);
       return Object.assign(page, {

@@ -21,7 +21,7 @@ const state = (name, body, expected) => test(name, async () => {
   /** Goes to a page, if one is named, and waits for all patterns. */
   const says = async (path, ...patterns) => {
     if (path) await page.go(path);
-    for (const p of patterns) await page.waitForFunction((source) => new RegExp(source).test(document.querySelector("main").innerText), p.source);
+    for (const p of patterns) await page.waitForFunction((source) => new RegExp(source).test(document.querySelector("main")?.innerText ?? ""), p.source);
     await page.quiet();
     assert.doesNotMatch(await text(), /undefined|NaN|\bnull\b/);
     if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${tenant}-${++shots}.png`, fullPage: true });
@@ -495,7 +495,7 @@ state("models that have learned nothing are not fine and have no favourite", asy
     const { id } = await api("POST", "v1/algorithm-models", { key: type, name: type, modelType: type });
     await says(`models/${id}`, /has no answers to be judged by/);
     await page.go("play/models");
-    await page.waitForFunction((name) => document.querySelector("main").textContent.includes(name), type);
+    await page.waitForFunction((name) => document.querySelector("main")?.textContent.includes(name), type);
     if (type !== "scorecard") await page.getByLabel("Model").selectOption(id);
     await says("", new RegExp(`${type} has no favourite`), type === "scorecard" ? /\tScore\t/ : /Likely yes/);
   }

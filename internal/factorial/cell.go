@@ -1,5 +1,10 @@
 package factorial
 
+import (
+	"slices"
+	"strings"
+)
+
 // Observed is what was seen of one variant in one context cell: a sufficient
 // statistic of its rewards.
 type Observed struct {
@@ -25,12 +30,19 @@ func (s *Space) UnknownCell() uint64 { return s.cells - 1 }
 func (s *Space) ContextFactor(name string) int { return indexOf(s.Context, name) }
 
 // ContextLevel returns the index of a context factor's level, the one of unknown
-// when it has no such level.
+// when it has no such level. Only the text counts: levels cannot be numbers, but
+// applications send 2 or 2.0 for the level "2".
 func (s *Space) ContextLevel(factor int, v Value) int {
-	if l := s.Context[factor].level(v); l >= 0 {
-		return l
+	levels, whole := s.Context[factor].Levels, v.Text
+	if v.Kind == OtherValue {
+		whole = strings.TrimSuffix(whole, ".0")
 	}
-	return len(s.Context[factor].Levels)
+	for _, text := range [...]string{v.Text, whole} {
+		if l := slices.IndexFunc(levels, func(l Value) bool { return l.Text == text }); l >= 0 {
+			return l
+		}
+	}
+	return len(levels)
 }
 
 // CellLevel returns the level of a context factor in a cell.

@@ -94,7 +94,9 @@ func TestCells(t *testing.T) {
 	}{
 		{nil, []int{3, 2, 2}},
 		{map[string]Value{"c0": StringOf("0"), "c1": StringOf("1"), "returning": BoolOf(true)}, []int{0, 1, 1}},
-		{map[string]Value{"c0": StringOf("7"), "c1": StringOf("0"), "returning": StringOf("true"), "other": StringOf("x")}, []int{3, 0, 2}},
+		{map[string]Value{"c0": StringOf("7"), "c1": StringOf("0"), "returning": StringOf("true"), "other": StringOf("x")}, []int{3, 0, 1}},
+		{map[string]Value{"c0": {Text: "2", Kind: OtherValue}, "c1": {Text: "1.0", Kind: OtherValue}, "returning": {Text: "1", Kind: OtherValue}}, []int{2, 1, 2}},
+		{map[string]Value{"c0": {Text: "2.5", Kind: OtherValue}, "c1": StringOf("1.0")}, []int{3, 2, 2}},
 		{map[string]Value{"c0": {Text: "null", Kind: OtherValue}}, []int{3, 2, 2}},
 	} {
 		cell := s.CellOf(c.context)

@@ -29,7 +29,7 @@ type ValueKind uint8
 const (
 	StringValue ValueKind = iota
 	BoolValue
-	OtherValue // no level of any factor
+	OtherValue // no factor has a level of this kind
 )
 
 // StringOf returns the level of a factor of strings.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/praetor-engine/praetor/api"
+	"github.com/praetor-engine/praetor/client"
 	"github.com/praetor-engine/praetor/internal/assistant"
 )
 
@@ -28,10 +30,11 @@ func TestToolServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	for offer, outcome := range map[string]string{"good": "accept", "bad": "dismiss"} {
-		if _, err := engine.Respond(ctx, api.Outcome{CustomerID: "C7", OfferID: offer, Outcome: outcome}); err != nil {
+		if _, err := engine.Respond(ctx, api.Outcome{CustomerID: "C7", OfferID: offer, ChannelID: "for-" + offer, Outcome: outcome}); err != nil {
 			t.Fatal(err)
 		}
 	}
+	decidedTest(t, engine, "old", "new")
 	connect := func(role string) *mcp.ClientSession {
 		t.Helper()
 		here, there := mcp.NewInMemoryTransports()
@@ -77,6 +80,8 @@ func TestToolServer(t *testing.T) {
 		{"alerts", `{}`, `"data"`, false},
 		{"offers", `{"days":3}`, `"total"`, false},
 		{"offers", `{"order":"worst"}`, `"offerId":"bad"`, false},
+		{"offers", `{"order":"worst"}`, `"channelId":"for-bad"`, false},
+		{"offers", `{"channel":"for-good"}`, `"total":{"impressions":0,"responses":1,`, false},
 		{"offers", `{"order":"oldest"}`, "responses", true},
 		{"offers", `{"cursor":"none"}`, "400", true},
 		{"rank", `{"model":"next","customer":"C7","offers":["a"]}`, `"customerId":"C7"`, false},
@@ -92,6 +97,8 @@ func TestToolServer(t *testing.T) {
 		{"model", `{"model":"nobody"}`, "nobody", true},
 		{"model", `{}`, "model", true},
 		{"promote", `{"model":"next"}`, "draft", true},
+		{"promote", `{"model":"new"}`, `"newStatus":"champion"`, false},
+		{"promote", `{"model":"old"}`, `worse than another model's in the experiment "old-or-new"`, true},
 	} {
 		result, err := session.CallTool(ctx, &mcp.CallToolParams{Name: c.tool, Arguments: json.RawMessage(c.arguments)})
 		if err != nil {
@@ -108,4 +115,37 @@ func TestToolServer(t *testing.T) {
 			t.Errorf("%s %s: got error %v, %s, want error %v and %q", c.tool, c.arguments, result.IsError, text, c.fails, c.want)
 		}
 	}
+}
+
+// decidedTest makes a champion and a challenger, and an experiment that the challenger wins.
+func decidedTest(t *testing.T, engine *client.Client, champion, challenger string) {
+	t.Helper()
+	ctx := t.Context()
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var ids []string
+	for _, key := range []string{champion, challenger} {
+		m, err := engine.Models.Create(ctx, api.NewModel{Key: key, Name: "Cards", ModelType: "bayesian", Status: "active"})
+		must(m, err)
+		must(engine.Models.Transition(ctx, key, api.Transition{Status: "challenger"}))
+		ids = append(ids, m.ID)
+	}
+	must(engine.Models.Transition(ctx, champion, api.Transition{Status: "champion"}))
+	must(engine.Experiments.Create(ctx, api.ExperimentFields{
+		Key: new(champion + "-or-" + challenger), Name: new("Cards"), Status: new("active"), ChampionModelID: &ids[0],
+		TrafficSplit: &api.TrafficSplit{ChampionPct: 50}, Challengers: []api.Challenger{{ModelID: ids[1], TrafficPct: 50}},
+	}))
+	var outcomes []api.Outcome
+	for i := range 800 {
+		o := api.Outcome{CustomerID: fmt.Sprint("T", i), ModelID: ids[i%2], OfferID: "card", Outcome: "dismiss"}
+		if i/2%10 <= 4*(i%2) { // 10 % and 50 %
+			o.Outcome = "accept"
+		}
+		outcomes = append(outcomes, o)
+	}
+	must(engine.RespondBulk(ctx, outcomes))
 }

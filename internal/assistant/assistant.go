@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
@@ -32,8 +33,9 @@ type (
 	}
 	offerPage struct {
 		daysOnly
-		Order  string `json:"order,omitempty" jsonschema:"which offers come first: best (unless given), worst, responses or name"`
-		Cursor string `json:"cursor,omitempty" jsonschema:"pagination.cursor of the answer before, for the next offers"`
+		Channel string `json:"channel,omitempty" jsonschema:"a channel's id; without it all channels are taken together"`
+		Order   string `json:"order,omitempty" jsonschema:"which offers come first: best (unless given), worst, responses or name"`
+		Cursor  string `json:"cursor,omitempty" jsonschema:"pagination.cursor of the answer before, for the next offers"`
 	}
 	customerOffers struct {
 		modelOnly
@@ -74,8 +76,13 @@ func New(engine *client.Client, role, version string, explain func(error) string
 	addTool(s, "alerts", "What of the models needs attention, and since when.", func(ctx context.Context, _ noArguments) (any, error) {
 		return engine.Alerts.List(ctx, client.ListOptions{Limit: 100})
 	})
-	addTool(s, "offers", "What customers answered to each offer, whatever model decided, with intervals; previous has as many days before. An answer has 50 offers at most.", func(ctx context.Context, in offerPage) (any, error) {
-		return engine.Offers(ctx, client.OfferQuery{Days: in.days(), Order: in.Order, ListOptions: client.ListOptions{Cursor: in.Cursor}})
+	addTool(s, "offers", "What customers answered to each offer, whatever model decided, with intervals; previous has as many days before. An answer has 50 offers at most. "+
+		"Offers are not shown at random: if they ran in different channels or on different days, their rates and their order say more about these than about the offers. Compare them within one channel.", func(ctx context.Context, in offerPage) (any, error) {
+		report, err := engine.Offers(ctx, client.OfferQuery{Days: in.days(), ChannelID: in.Channel, Order: in.Order, Details: true, ListOptions: client.ListOptions{Cursor: in.Cursor}})
+		for i := range report.Data {
+			report.Data[i].Days = nil // too much to read
+		}
+		return report, err
 	})
 	addTool(s, "experiments", "The A/B tests between models, the newest first.", func(ctx context.Context, _ noArguments) (any, error) {
 		return engine.Experiments.List(ctx, client.ListOptions{Limit: 100})
@@ -97,11 +104,44 @@ func New(engine *client.Client, role, version string, explain func(error) string
 		})
 	}
 	if slices.Contains([]string{"admin", "operator"}, role) {
-		addChange(s, "promote", "Make a challenger the champion: it answers its family's customers from now on. A model that is much worse is refused.", func(ctx context.Context, in modelOnly) (any, error) {
+		addChange(s, "promote", "Make a challenger the champion: it answers its family's customers from now on, and the family's running experiment ends. "+
+			"A model that lost its last experiment is refused, and so is one whose training is much worse than the champion's. A model without an experiment or a training is not checked.", func(ctx context.Context, in modelOnly) (any, error) {
+			if err := refuseLoser(ctx, engine, in.Model); err != nil {
+				return nil, err
+			}
 			return engine.Models.Transition(ctx, in.Model, api.Transition{Status: "champion"})
 		})
 	}
 	return s.Server
+}
+
+// refuseLoser fails for a model that is shown to be worse than another in its last experiment.
+// The rollback guard does not know of that: it compares trainings.
+func refuseLoser(ctx context.Context, engine *client.Client, model string) error {
+	m, err := engine.Models.Get(ctx, model)
+	if err != nil {
+		return err
+	}
+	for e, err := range engine.Experiments.All(ctx) { // the newest first
+		if err != nil {
+			return err
+		}
+		champion := e.ChampionModelID == m.ID
+		if e.Status == "draft" || !champion && !slices.ContainsFunc(e.Challengers, func(c api.Challenger) bool { return c.ModelID == m.ID }) {
+			continue
+		}
+		results, err := engine.Experiments.Results(ctx, e.ID)
+		if err != nil {
+			return err
+		}
+		for _, v := range results.Variants {
+			if v.Anytime.Conclusive && v.ModelID != "" && (champion && v.Anytime.Lower > 0 || v.ModelID == m.ID && v.Anytime.Upper < 0) {
+				return fmt.Errorf("the rate of %q was worse than another model's in the experiment %q; a person can promote it all the same, with the console or the CLI", m.Key, e.Key)
+			}
+		}
+		break
+	}
+	return nil
 }
 
 // server has the tools.

@@ -114,8 +114,7 @@ func (x *exposures) warn(w *warnings) {
 func (x *rewards) warn(w *warnings, t *attribution.Table) {
 	x.common.warn(w, KindReward)
 	if x.request.Rules.Numeric && x.value < 0 {
-		unread := x.unread()
-		w.add("no column is the value, so each reward counts as 1; name the value in column_mapping (to count rewards, a column of ones); not read: %.40q", unread[:min(len(unread), 10)])
+		w.add("no column is the value, so each reward counts as 1; add a column with the amounts (to count rewards, a column of ones), and name it in column_mapping")
 	}
 	if many(t.Unordered, x.taken) {
 		w.add("%d rewards have a date without a time, and so seem to be before an exposure of the same day; give them their times", t.Unordered)

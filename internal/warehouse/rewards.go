@@ -15,8 +15,10 @@ type rewards struct {
 func NewRewards(r *Request, m *Mapping, what string, columns []string) (Rows[attribution.Reward], error) {
 	b := newBinder(columns)
 	x := &rewards{common: b.common(r, m, what), name: b.at("name", m.Name), value: b.at("value", m.Value)}
-	if column, found := x.lookalike("value"); found && r.Rules.Numeric && m.Value == "" {
-		b.p.Addf("value", "each reward would count as 1, since the column %.80q is not read; name it in column_mapping, or rename it", column)
+	// Any column that is not read may have the amounts. Without such a column, rewards can only be counted.
+	if unread := x.unread(); r.Rules.Numeric && m.Value == "" && len(unread) > 0 {
+		b.p.Addf("value", `the reward is numeric, and each would count as 1 (not read: %.40q); name its column in column_mapping, as "value": "COLUMN". `+
+			"To count rewards, map a column of ones", unread[:min(len(unread), 10)])
 	}
 	return x, b.err(what)
 }

@@ -49,7 +49,7 @@ type market struct {
 }
 
 // seenDays is what the looks at one optimization found.
-type seenDays struct{ doubts, looks, doubtAtEnd, sureAtEnd, sure, verySure int }
+type seenDays struct{ doubts, looks, doubtAtEnd, sureAtEnd, sure int }
 
 func (m market) plan(t *testing.T) *Plan {
 	d, levels := page(), make([]factorial.Value, cmp.Or(m.variants, 2))
@@ -88,7 +88,7 @@ func (m market) run(t *testing.T, rng *rand.Rand, daily bool, seen *seenDays) (d
 			events[day] = append(events[day], event)
 		}
 	}
-	var sure, verySure bool
+	var sure bool
 	for day := range days {
 		for i := range visitors {
 			id, device, variant := strconv.Itoa(day*visitors+i), rng.IntN(2), rng.IntN(plan.Space.Variants())
@@ -124,12 +124,12 @@ func (m market) run(t *testing.T, rng *rand.Rand, daily bool, seen *seenDays) (d
 		}
 		doubt, v := plan.CheckDays(trained, table) != nil, trained.Verdict()
 		seen.looks, seen.doubts = seen.looks+1, seen.doubts+count(doubt)
-		doubted, sure, verySure = doubted || doubt, sure || v.Shown, verySure || v.Shown && v.ProbBest > 0.999
+		doubted, sure = doubted || doubt, sure || v.Shown
 		if day == days-1 {
 			seen.doubtAtEnd, seen.sureAtEnd = seen.doubtAtEnd+count(doubt), seen.sureAtEnd+count(v.Shown && !doubt)
 		}
 	}
-	seen.sure, seen.verySure = seen.sure+count(sure), seen.verySure+count(verySure)
+	seen.sure += count(sure)
 	return doubted
 }
 
@@ -177,8 +177,8 @@ func TestDaysOfWinnersAgainstTheTruth(t *testing.T) {
 			for range runs {
 				doubted += count(m.run(t, rng, runs >= 10, &seen))
 			}
-			t.Logf("%-26s doubted %3d, at %4.1f %% of the looks, at the end %3d; no warning at the end %3d; above 0.99 at some look %3d, above 0.999 %3d",
-				m.name, doubted, 100*float64(seen.doubts)/float64(seen.looks), seen.doubtAtEnd, seen.sureAtEnd, seen.sure, seen.verySure)
+			t.Logf("%-26s doubted %3d, at %4.1f %% of the looks, at the end %3d; no warning at the end %3d; shown to be best at some look %3d",
+				m.name, doubted, 100*float64(seen.doubts)/float64(seen.looks), seen.doubtAtEnd, seen.sureAtEnd, seen.sure)
 			bad := seen.doubtAtEnd
 			if m.broken {
 				bad = seen.sureAtEnd

@@ -36,9 +36,9 @@ func (m *arms) winner(allowed []uint16) uint16 {
 	return winner
 }
 
-// shownBest is the chance from which a winner is shown to be best. People look more than once, so
-// it is above 0.95.
-const shownBest = 0.99
+// shownBest is the chance from which a winner is shown to be best. People look every day: with 0.99,
+// one of two equal variants is shown to be best at some of 14 looks in a tenth of the optimizations.
+const shownBest = 0.999
 
 // Verdict says what a completed optimization serves, and how sure that is.
 type Verdict struct {

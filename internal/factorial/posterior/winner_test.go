@@ -2,6 +2,7 @@ package posterior
 
 import (
 	"bytes"
+	"flag"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -125,10 +126,42 @@ func TestWinnersAgainstTheTruth(t *testing.T) {
 		t.Errorf("rare rewards: got %+v, want better than %+v", now, old)
 	}
 	old, now = completions(t, 100, 8, 6000, 256, 0.2, 0.6)
-	if now.regret > old.regret+0.1 || now.shown < 30 || now.wrongShown > 1 {
+	if now.regret > old.regret+0.1 || now.shown < 20 || now.wrongShown > 1 {
 		t.Errorf("common rewards: got %+v, want no worse than %+v, and often shown", now, old)
 	}
 	if _, now = completions(t, 200, 2, 6000, 256, 0.02, 0); now.shown > 5 {
 		t.Errorf("equal variants: %.1f %% are shown to be best, want at most 5", now.shown)
+	}
+}
+
+var lookRuns = flag.Int("look-runs", 100, "optimizations for each case of TestDailyLooksAtAWinner")
+
+// People look every day, and stop at the first verdict. 600 visitors come a day.
+func TestDailyLooksAtAWinner(t *testing.T) {
+	s := space(t, []int{2}, nil)
+	for _, c := range []struct{ second, least, most float64 }{{0.2, 0, 0.05}, {0.23, 0.5, 1}, {0.25, 0.9, 1}} {
+		shown := 0
+		for run := range uint64(*lookRuns) {
+			rng, observed := rand.New(rand.NewPCG(run, 78)), counted([2]int{}, [2]int{})
+			for range 14 {
+				for i := range 600 {
+					o := &observed[i%2]
+					if o.N++; rng.Float64() < [...]float64{0.2, c.second}[i%2] {
+						o.Sum++
+					}
+				}
+				// A lead of less than 1.7 standard errors needs no training, which takes most of the time.
+				a, b, seed := observed[0].Sum, observed[1].Sum, rng.Uint64()
+				if math.Abs(a-b) > 1.5*math.Sqrt(a+b) && train(t, s, MAB, Bool, observed, Options{Seed: seed}).Verdict().Shown {
+					shown++
+					break
+				}
+			}
+		}
+		got := float64(shown) / float64(*lookRuns)
+		t.Logf("0.2 and %v: a verdict in %.3f of the runs", c.second, got)
+		if got < c.least || got > c.most {
+			t.Errorf("0.2 and %v: got a verdict in %.3f of the runs, want %v to %v", c.second, got, c.least, c.most)
+		}
 	}
 }

@@ -215,9 +215,6 @@ function unrewarded(o: any, results: any): string {
   return Math.min(expected, rewards) >= missedRewards ? `No reward for visits after ${day(byDay[last].date)}` : "";
 }
 
-/** A winner's chance from which the test is decided. People look every day, so it is above the API's 0.99. */
-const sureWinner = 0.999;
-
 /** What an optimization has shown: by its results or, without them, by its last training. */
 export function finding(o: any, results?: any): Conclusion {
   const live = o.status === "live", ended = o.status === "archived" ? "Archived" : "Ended", m = results?.measured_lift;
@@ -244,7 +241,7 @@ export function finding(o: any, results?: any): Conclusion {
     return { answer: `Not decided: ${said.found}`, text: `${said.text} ${text}`, decided: false, broken: true };
   }
   const answer = live ? shown[0].toUpperCase() + shown.slice(1) : `${ended}: ${shown}${decided && m ? " while it ran" : ""}`;
-  if (live && w && o.summary && !outdated(o, results) && !w.warning && !early?.warning && !misread.length && w.prob_best > sureWinner) {
+  if (live && w && o.summary && !outdated(o, results) && !w.warning && !early?.warning && !misread.length) {
     const wins = w.variant_number ? `${named(results, w.variant_number)} is best` : "each group of visitors has its winner";
     if (harmful) return { answer: `${answer} so far, but ${wins}`, text: `Trying worse variants can cost that much. The lift is of all visits so far, not of the winner alone. ${text}`, decided, harmful: w.variant_number === 1 };
     if (!o.holdout_percentage && !decided) return { answer: wins[0].toUpperCase() + wins.slice(1), text: `That is from its training on ${num(o.summary.exposures)} of ${plural(visitsOf(results), "visit")}. ${text}`, decided: true };

@@ -1,6 +1,7 @@
 package attribution
 
 import (
+	"iter"
 	"math"
 	"math/bits"
 )
@@ -36,15 +37,25 @@ func (d *recentDelays) add(rules *Rules, j *Journey, from int64) {
 			d.exposures++
 		}
 	}
-	lastTouch, counted := Rules{Window: rules.Window}, -1
-	for _, g := range j.gains {
-		i := j.credited(rules, g.At)
-		if i < 0 || i == counted && !rules.Numeric { // a boolean reward counts once
-			continue
-		}
-		counted = i
-		if at := j.touches[j.credited(&lastTouch, g.At)].At; at >= from {
-			d.rewards[binOf(g.At-at)]++
+	for _, delay := range j.delays(rules, from) {
+		d.rewards[binOf(delay)]++
+	}
+}
+
+// delays yields for each reward that counts the latest exposure before it, and the time between them.
+// Exposures before a time are left out.
+func (j *Journey) delays(rules *Rules, from int64) iter.Seq2[*touch, int64] {
+	return func(yield func(*touch, int64) bool) {
+		lastTouch, counted := Rules{Window: rules.Window}, -1
+		for _, g := range j.gains {
+			i := j.credited(rules, g.At)
+			if i < 0 || i == counted && !rules.Numeric { // a boolean reward counts once
+				continue
+			}
+			counted = i
+			if x := &j.touches[j.credited(&lastTouch, g.At)]; x.At >= from && !yield(x, g.At-x.At) {
+				return
+			}
 		}
 	}
 }

@@ -11,9 +11,10 @@
 // Of an exposure that is younger than the window a part of the rewards is still to
 // come. Such exposures are counted, with or without a reward, and Observed.Outstanding
 // says what is missing: each counts by the share of rewards that come within its age,
-// estimated from the delays seen (delay.go). Leaving out those without a reward would
-// learn from successes alone. Events with the idempotency key of an earlier one of their
-// visitor and kind do not count.
+// estimated from the delays seen (delay.go), by variant where they differ (curves.go).
+// Leaving out those without a reward would learn from successes alone.
+//
+// Events with the idempotency key of an earlier one of their visitor and kind do not count.
 //
 // Rewards with the time of their upload have no such delays (uploads.go). Rates change with
 // time, so variants are compared within slots of time (slots.go), and the treated with the

@@ -43,7 +43,7 @@ func (t *Table) PeersFrom(age Age, pooled bool) (all []Peers) {
 		entry(&counted, k).add(*c)
 	}
 	maps.DeleteFunc(counted, func(k timed, _ *counts) bool {
-		return k.slot == undated || Age(k.age) < age || share(k.moment) < ripe
+		return k.slot == undated || Age(k.age) < age || share(k.variant, k.moment) < ripe
 	})
 	group := func(a, b timed) int {
 		return cmp.Or(cmp.Compare(b.slot, a.slot), cmp.Compare(a.turn, b.turn), cmp.Compare(a.cell, b.cell))
@@ -58,7 +58,7 @@ func (t *Table) PeersFrom(age Age, pooled bool) (all []Peers) {
 			p.Variants = append(p.Variants, OfPeers{Variant: variant, Effect: cmp.Or(effects[variant], 1)})
 		}
 		v, c := &p.Variants[len(p.Variants)-1], counted[k]
-		v.Trials += k.weight() * float64(c.n) * share(k.moment)
+		v.Trials += k.weight() * float64(c.n) * share(k.variant, k.moment)
 		v.Sum += k.weight() * c.sum.float() * unit
 		v.SumSq += k.weight() * c.square.float() * unit * unit
 	}

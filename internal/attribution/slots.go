@@ -144,7 +144,7 @@ func (t *Table) series(observed []factorial.Observed) []factorial.Series {
 			*slot = append(*slot, factorial.Part{Of: index[k.place]})
 		}
 		part, c := &(*slot)[len(*slot)-1], all[k]
-		part.Trials += k.weight() * float64(c.n) * share(k.moment)
+		part.Trials += k.weight() * float64(c.n) * share(k.variant, k.moment)
 		part.Sum += k.weight() * c.sum.float() * unit
 	}
 	return series

@@ -11,7 +11,7 @@ const (
 	doublingBins = 4
 )
 
-// timingPlace is what first rewards are counted by. They are no part of the stored state.
+// timingPlace is what rewards are counted by. They are no part of the stored state.
 type timingPlace struct {
 	place
 	bin uint8
@@ -19,6 +19,8 @@ type timingPlace struct {
 
 // timingCounts are the rewards with the delay of a bin, and those whose exposure has that age.
 type timingCounts struct{ delayed, aged uint64 }
+
+func (c *timingCounts) add(o *timingCounts) { c.delayed, c.aged = c.delayed+o.delayed, c.aged+o.aged }
 
 // addTiming counts a visitor's first credited reward. Further ones are not independent of it.
 func (t *Table) addTiming(j *Journey) {
@@ -28,13 +30,16 @@ func (t *Table) addTiming(j *Journey) {
 			continue
 		}
 		x := &j.touches[i]
-		// The bin of the exposure's own age is not over, so it is left out.
-		if delay, age := uint8(binOf(g.At-x.At)), t.momentOf(x.At).age; delay < age && age != ahead {
-			p := place{variant: x.Variant, cell: x.Cell}
-			entry(&t.timings, timingPlace{p, delay}).delayed++
-			entry(&t.timings, timingPlace{p, age}).aged++
-		}
+		t.countTiming(&t.timings, place{variant: x.Variant, cell: x.Cell}, x.At, g.At-x.At)
 		return
+	}
+}
+
+// countTiming counts a reward of an exposure at a time. The bin of the exposure's own age is not over, so it is left out.
+func (t *Table) countTiming(in *map[timingPlace]*timingCounts, p place, at, delay int64) {
+	if bin, age := uint8(binOf(delay)), t.momentOf(at).age; bin < age && age != ahead {
+		entry(in, timingPlace{p, bin}).delayed++
+		entry(in, timingPlace{p, age}).aged++
 	}
 }
 
@@ -55,8 +60,7 @@ func (t *Table) Slower(winner func(cell uint64) int) map[Pair]Age {
 	}
 	var all map[Pair]*timing
 	for p, c := range t.timings {
-		sum := &entry(&all, Pair{winner(p.cell), int(p.variant)})[p.bin]
-		sum.delayed, sum.aged = sum.delayed+c.delayed, sum.aged+c.aged
+		entry(&all, Pair{winner(p.cell), int(p.variant)})[p.bin].add(c)
 	}
 	slower := map[Pair]Age{}
 	for p, rival := range all {
@@ -83,18 +87,30 @@ func (x *timing) atRisk() (risk [delayBins]float64) {
 // test in reverse time allows for that (S. W. Lagakos, L. M. Barraj, V. De Gruttola, Biometrika 75,
 // 1988). It has Gehan's weights, and does not depend on the variants' rates.
 func (x *timing) longerThan(y *timing) float64 {
-	var excess, variance float64
+	var r rankSum
 	ofX, ofY := x.atRisk(), y.atRisk()
 	for b := range delayBins {
-		if n, came := ofX[b]+ofY[b], float64(x[b].delayed+y[b].delayed); n > 1 {
-			excess += n*float64(x[b].delayed) - came*ofX[b]
-			variance += ofX[b] * ofY[b] * came * (n - came) / (n - 1)
-		}
+		r.add(float64(x[b].delayed), ofX[b], float64(x[b].delayed+y[b].delayed), ofX[b]+ofY[b])
 	}
-	if variance == 0 {
+	return r.errors()
+}
+
+// rankSum is the statistic of that test, for one variant.
+type rankSum struct{ excess, variance float64 }
+
+// add adds a bin: the rewards that came within it and those at risk, of the variant and of all.
+func (r *rankSum) add(ownCame, own, came, all float64) {
+	if all > 1 {
+		r.excess += all*ownCame - came*own
+		r.variance += own * (all - own) * came * (all - came) / (all - 1)
+	}
+}
+
+func (r *rankSum) errors() float64 {
+	if r.variance == 0 {
 		return 0
 	}
-	return excess / math.Sqrt(variance)
+	return r.excess / math.Sqrt(r.variance)
 }
 
 // old returns the age from which exposures have nearly all their rewards, by the product-limit

@@ -77,7 +77,8 @@ type Table struct {
 	recent recentDelays // with first touch
 	// uncompared has the remembered exposures of periods without a holdout.
 	uncompared map[dayPlace]*counts
-	timings    map[timingPlace]*timingCounts
+	timings    map[timingPlace]*timingCounts // of the visitors' first rewards
+	byVariant  map[timingPlace]*timingCounts // of all rewards, without cells
 }
 
 // youngPlace is where young exposures are counted.
@@ -152,6 +153,7 @@ func (t *Table) survey(j *Journey) {
 	t.visits.next()
 	t.late.add(&t.rules, j)
 	t.addTiming(j)
+	t.addDelays(j)
 	t.leads.add(&t.rules, j)
 	t.strata.add(&t.rules, j.touches)
 	if t.rules.First {
@@ -167,9 +169,9 @@ func (t *Table) survey(j *Journey) {
 	}
 }
 
-// shares returns a function that gives the share of their rewards that the exposures of a moment
-// have by now. Where rewards are uploaded, those before the last upload have all, later ones none.
-func (t *Table) shares() func(moment) float64 {
+// shares returns a function that gives the share of their rewards that the exposures of a variant and
+// a moment have by now. Where rewards are uploaded, those before the last upload have all, later ones none.
+func (t *Table) shares() func(uint16, moment) float64 {
 	var ages [delayBins]uint64
 	var aged uint64
 	for p, n := range t.young {
@@ -184,10 +186,13 @@ func (t *Table) shares() func(moment) float64 {
 	}
 	share := curve(delays, &ages, exposures-aged, t.rules.Window)
 	uploaded, upload := t.waits.uploaded(), t.momentOf(min(t.waits.latest, t.now+maxSkew))
-	return func(m moment) float64 {
+	own := t.ownCurves()
+	return func(variant uint16, m moment) float64 {
 		switch {
 		case m.age == mature, m.age == ahead:
 			return 1
+		case !uploaded && own[variant] != nil:
+			return own[variant].share[m.age]
 		case !uploaded:
 			return share[m.age]
 		case m.age < upload.age || m.slot > upload.slot:
@@ -207,7 +212,7 @@ func (t *Table) outstanding() map[place]uint64 {
 	share := t.shares()
 	missing := make(map[place]uint64)
 	for p, n := range t.young {
-		missing[p.place] += n * uint64(math.Round((1-share(p.moment))*millionths)) // integers: the map's order does not matter
+		missing[p.place] += n * uint64(math.Round((1-share(p.variant, p.moment))*millionths)) // integers: the map's order does not matter
 	}
 	return missing
 }

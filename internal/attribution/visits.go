@@ -133,12 +133,13 @@ func (t *Table) Weighted() []factorial.Observed {
 	for _, k := range slices.SortedFunc(maps.Keys(t.visits.heavy), timed.compare) {
 		c, x, share := t.visits.heavy[k], excess[k.place], 1-k.weight()
 		n := share * float64(c.n)
-		excess[k.place] = sums{x.n + n, x.trials + n*ripeness(k.moment), x.sum + share*c.sum.float()*unit, x.square + share*c.square.float()*unit*unit}
+		excess[k.place] = sums{x.n + n, x.trials + n*ripeness(k.variant, k.moment), x.sum + share*c.sum.float()*unit, x.square + share*c.square.float()*unit*unit}
 	}
 	observed, effects := t.Observed(), t.visits.designEffects()
+	ofCurves := t.curveEffects(observed)
 	for i := range observed {
 		o := &observed[i]
-		x, effect := excess[place{variant: uint16(o.Variant), cell: o.Cell}], cmp.Or(effects[o.Variant], 1)
+		x, effect := excess[place{variant: uint16(o.Variant), cell: o.Cell}], cmp.Or(effects[o.Variant], 1)+ofCurves[o.Variant]
 		if x.n == 0 && effect == 1 {
 			continue
 		}

@@ -11,11 +11,11 @@ import (
 )
 
 // holdsErrors is the lead, in standard errors, that a winner needs among old exposures. It is that
-// of a chance of 0.99, from which a winner is shown to be best.
+// of a chance of 0.99.
 const holdsErrors = 2.33
 
 // CheckDelays returns a rival that may only be behind because its rewards take longer: trainings
-// take the delays of all variants to be the same. The rival is clearly slower than a winner, and
+// know no delay beyond the age of the oldest exposures. The rival is clearly slower than a winner, and
 // the exposures that have nearly all their rewards do not show the winner's lead.
 // Cost: that of Table.Peers, if a rival is slower.
 func (p *Plan) CheckDelays(trained *posterior.Trained, table *attribution.Table) (rival int, found bool) {

@@ -24,8 +24,14 @@ type slowMarket struct {
 	waiting bool    // it is the best, but it may be too early to know
 }
 
-// run reports whether the first variant is shown to be best, and whether the delays put a winner in doubt.
-func (m slowMarket) run(t *testing.T, rng *rand.Rand) (first, shown, doubted bool) {
+// look is what a run has on its last day.
+type look struct {
+	posterior.Verdict
+	doubted  bool // by the delays
+	variants []posterior.Variant
+}
+
+func (m slowMarket) run(t *testing.T, rng *rand.Rand) look {
 	const visitors, dayLength = 12_000, 24 * hour
 	plan := m.plan(t)
 	plan.Rules.Window = 7 * dayLength
@@ -65,9 +71,8 @@ func (m slowMarket) run(t *testing.T, rng *rand.Rand) (first, shown, doubted boo
 			}
 		}
 	}
-	v := trained.Verdict()
-	_, doubted = plan.CheckDelays(trained, table)
-	return v.Variant == 0, v.Shown, doubted
+	_, doubted := plan.CheckDelays(trained, table)
+	return look{trained.Verdict(), doubted, trained.Variants()}
 }
 
 // A variant that only leads because it is quick must have a warning. A true winner should have none.
@@ -100,10 +105,11 @@ func TestDelaysOfWinnersAgainstTheTruth(t *testing.T) {
 		rng, sure, warned := rand.New(rand.NewPCG(16, 1)), 0, 0
 		t.Run(m.name, func(t *testing.T) {
 			for range *delayRuns {
-				first, shown, doubted := m.run(t, rng)
-				sure, warned = sure+count(first && shown), warned+count(first && shown && doubted)
+				if l := m.run(t, rng); l.Variant == 0 && l.Shown {
+					sure, warned = sure+1, warned+count(l.doubted)
+				}
 			}
-			t.Logf("%-30s the first variant is above 0.99 in %3d, of these with a warning %3d", m.name, sure, warned)
+			t.Logf("%-30s the first variant is shown to be best in %3d, of these with a warning %3d", m.name, sure, warned)
 		})
 		switch {
 		case m.wrong:
@@ -115,6 +121,38 @@ func TestDelaysOfWinnersAgainstTheTruth(t *testing.T) {
 	for wrong, n := range all {
 		if 10*bad[wrong] > n {
 			t.Errorf("wrong winner %v: got %d of %d with the wrong warning, want at most 10 %%", wrong, bad[wrong], n)
+		}
+	}
+}
+
+// A bandit must give its traffic to the better variant, whichever is slower.
+func TestBanditsWithSlowVariants(t *testing.T) {
+	equal, second, first := rates(0.2, 0.2), rates(0.2, 0.23), rates(0.2, 0.17)
+	slow, same := [2]float64{1, 36}, [2]float64{36, 36}
+	markets := []market{
+		{name: "slow is better", truth: second, delays: slow},
+		{name: "slow is better, 12 hours", truth: second, delays: [2]float64{1, 12}},
+		{name: "slow is equal", truth: equal, delays: slow},
+		{name: "slow is worse", truth: first, delays: slow},
+		{name: "same delays, equal", truth: equal, delays: same},
+		{name: "same delays, better", truth: second, delays: same},
+	}
+	if *delayRuns < 10 {
+		markets = markets[:1]
+	}
+	for _, m := range markets {
+		var mean [2]float64
+		wins, traffic, runs := 0, 0.0, float64(*delayRuns)
+		m.bandit = true
+		for run := range uint64(*delayRuns) {
+			l := slowMarket{market: m, days: 14}.run(t, rand.New(rand.NewPCG(17, run)))
+			a, b := l.variants[0], l.variants[1]
+			mean[0], mean[1] = mean[0]+a.Expected.Mean/runs, mean[1]+b.Expected.Mean/runs
+			wins, traffic = wins+l.Variant, traffic+float64(b.Exposures)/float64(a.Exposures+b.Exposures)/runs
+		}
+		t.Logf("%-26s expected %.3f; the second has %.2f of the traffic, and wins in %d", m.name, mean, traffic, wins)
+		if want := m.truth(1, 0, 0); math.Abs(mean[1]-want) > 0.015 || want > 0.2 && traffic < 0.4 {
+			t.Errorf("%s: got %.3f and %.2f of the traffic for the second variant, want %v and more if it is better", m.name, mean[1], traffic, want)
 		}
 	}
 }

@@ -161,10 +161,11 @@ state("equal variants have no best one and no important factor", async ({ api, s
   const o = await api("POST", "v2/optimizations", { name: "Page", model_type: "mab", holdout_percentage: 0, training_data_config: {
     design_factors: ["headline", "button"].map((name) => ({ name, dtype: "str", levels: ["a", "b"] })), reward: { name: "order", type: "bool" }, attribution: { type: "last_touch", conversion_window_hours: 24 },
   } });
+  const timestamp = new Date(Date.now() - 3 * 86400e3).toISOString(); // without it, the pauses between requests are delays of rewards
   const visits = async (name, orders) => { // 100 of each variant
-    const events = await times(400, (i) => ({ anonymous_id: name + i, optimization_id: o.id, variant: { headline: "ab"[i % 2], button: "aabb"[i % 4] } }));
+    const events = await times(400, (i) => ({ anonymous_id: name + i, timestamp, optimization_id: o.id, variant: { headline: "ab"[i % 2], button: "aabb"[i % 4] } }));
     await api("POST", "v2/ingest/exposures", { events });
-    await api("POST", "v2/ingest/rewards", { events: events.filter((_, i) => i >> 2 < orders[i % 4]).map(({ anonymous_id }) => ({ anonymous_id, name: "order" })) });
+    await api("POST", "v2/ingest/rewards", { events: events.filter((_, i) => i >> 2 < orders[i % 4]).map(({ anonymous_id }) => ({ anonymous_id, timestamp, name: "order" })) });
     await api("POST", `v2/models/${o.model_id}/train`, {});
   };
   await visits("first", [20, 24, 19, 22]);

@@ -4,6 +4,7 @@ import (
 	"container/heap"
 	"encoding/json"
 	"flag"
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"testing"
@@ -56,12 +57,12 @@ func (h *acceptances) Pop() (last any) {
 	return last
 }
 
-func newShop(c evidence.Config, delay decision.Time, older bool, seed uint64) *shop {
+func newShop(spec learn.Spec, c evidence.Config, delay decision.Time, older bool, seed uint64) *shop {
 	s := &shop{
 		pending: pending.New(pending.Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20}),
 		rng:     rand.New(rand.NewPCG(seed, 1)), now: dawn, older: older, perMinute: 30, rate: 0.28, delay: delay,
 	}
-	s.create(learn.Spec{Type: decision.Scorecard, Config: json.RawMessage(`{"baseScore":30,"rules":[]}`)}, c)
+	s.create(spec, c)
 	return s
 }
 
@@ -127,59 +128,74 @@ func (s *shop) score() float64 {
 	return s.a.evidence.Publish().Score(&evidence.Query{OfferID: "o", Score: own, Scored: true, At: int64(s.now)}).Score
 }
 
-// The scores are near the true rate half a window, one and two windows after an event. Blend's model
-// says 0.23.
+func steady(s *shop)      { s.run(2 * window) }
+func growth(s *shop)      { s.perMinute = 6; steady(s); s.perMinute = 60 }
+func slowAnswers(s *shop) { s.delay = 10 * minute; steady(s) }
+
+func pause(s *shop) {
+	s.run(window)
+	s.adapt(evidence.ActionPause)
+	s.run(window)
+	s.adapt(evidence.ActionResume)
+}
+
+// simulate checks that the score of a model is near the true rate half a window, one and two windows
+// after an event.
+func simulate(t *testing.T, name string, spec learn.Spec, c evidence.Config, event func(*shop), score func(*shop) float64) {
+	t.Helper()
+	delays, levels := []decision.Time{minute / 2}, []bool{false}
+	if *silenceRuns > 1 {
+		delays, levels = append(delays, 10*minute), append(levels, true)
+	}
+	for _, delay := range delays {
+		for _, older := range levels {
+			var means, errs [3]float64
+			var truth float64
+			for seed := range uint64(*silenceRuns) {
+				s := newShop(spec, c, delay, older, seed)
+				event(s)
+				truth = s.rate
+				for i, d := range [...]decision.Time{window / 2, window / 2, window} {
+					s.run(d)
+					means[i] += score(s) / float64(*silenceRuns)
+					errs[i] = max(errs[i], math.Abs(score(s)-truth))
+				}
+			}
+			t.Logf("%s, answers after %d s, level 12 %v: means %.3f, largest errors %.3f, truth %v", name, delay/1000, older, means, errs, truth)
+			for _, got := range means {
+				if !older && delay < minute && math.Abs(got-truth) > 0.05 { // three standard errors of 750 decisions
+					t.Errorf("%s: the score is %.3f, want about %v", name, got, truth)
+				}
+			}
+		}
+	}
+}
+
 func TestEvidenceWithSilence(t *testing.T) {
-	steady := func(s *shop) { s.run(2 * window) }
+	card := learn.Spec{Type: decision.Scorecard, Config: json.RawMessage(`{"baseScore":30,"rules":[]}`)} // says 0.23
 	cases := []struct {
 		name     string
 		halfLife decision.Time
-		until    func(*shop) // the event
+		event    func(*shop)
 	}{
 		{"start", 0, func(*shop) {}},
 		{"steady", 0, steady},
-		{"growth", 0, func(s *shop) { s.perMinute = 6; steady(s); s.perMinute = 60 }},
+		{"growth", 0, growth},
 		{"drift", 10 * minute, func(s *shop) { steady(s); s.rate = 0.1; s.run(window / 2) }},
-		{"slow answers", 30 * minute, func(s *shop) { s.delay = 10 * minute; steady(s) }},
+		{"slow answers", 30 * minute, slowAnswers},
 		{"training", 0, func(s *shop) { steady(s); s.a.evidence.ForgetScores(s.at()) }},
 		{"reset", 0, func(s *shop) { steady(s); s.adapt(evidence.ActionReset) }},
-		{"pause", 30 * minute, func(s *shop) {
-			s.run(window)
-			s.adapt(evidence.ActionPause)
-			s.run(window)
-			s.adapt(evidence.ActionResume)
-		}},
+		{"pause", 30 * minute, pause},
 	}
-	delays, levels, modes := []decision.Time{minute / 2}, []bool{false}, []evidence.Mode{evidence.Blend}
+	modes := []evidence.Mode{evidence.Blend}
 	if *silenceRuns > 1 {
-		delays, levels, modes = append(delays, 10*minute), append(levels, true), append(modes, evidence.Ladder)
+		modes = append(modes, evidence.Ladder)
 	}
 	for _, c := range cases {
 		for _, mode := range modes {
 			config := evidence.DefaultConfig()
 			config.Mode, config.HalfLifeDays = mode, float64(c.halfLife)/float64(24*window)
-			for _, delay := range delays {
-				for _, older := range levels {
-					var means, errs [3]float64
-					var truth float64
-					for seed := range uint64(*silenceRuns) {
-						s := newShop(config, delay, older, seed)
-						c.until(s)
-						for i, d := range [...]decision.Time{window / 2, window / 2, window} {
-							s.run(d)
-							truth = s.rate
-							means[i] += s.score() / float64(*silenceRuns)
-							errs[i] = max(errs[i], math.Abs(s.score()-truth))
-						}
-					}
-					t.Logf("%s, %s, answers after %d s, level 12 %v: means %.3f, largest errors %.3f, truth %v", c.name, mode, delay/1000, older, means, errs, truth)
-					for _, got := range means {
-						if !older && delay < minute && math.Abs(got-truth) > 0.05 { // three standard errors of 750 decisions
-							t.Errorf("%s, %s: the score is %.3f, want about %v", c.name, mode, got, truth)
-						}
-					}
-				}
-			}
+			simulate(t, fmt.Sprint(c.name, ", ", mode), card, config, c.event, (*shop).score)
 		}
 	}
 }

@@ -2,7 +2,7 @@ package actors
 
 import (
 	"encoding/json"
-	"math"
+	"fmt"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -10,12 +10,11 @@ import (
 	"github.com/praetor-engine/praetor/internal/learn"
 )
 
-func learningShop(spec learn.Spec, delay decision.Time, older bool, seed uint64) *shop {
+// learning is the evidence of a model that learns from every outcome.
+func learning() evidence.Config {
 	c := evidence.DefaultConfig()
 	c.Learns = true
-	s := newShop(c, delay, older, seed)
-	s.create(spec, c)
-	return s
+	return c
 }
 
 // expected is the rate that the learner expects of the offer.
@@ -42,9 +41,7 @@ func (s *shop) install(t *testing.T, trained bool) {
 	s.since, s.trained = s.now, trained
 }
 
-// The scores of learners are near the true rate half a window, one and two windows after an event.
 func TestLearnersWithSilence(t *testing.T) {
-	steady := func(s *shop) { s.run(2 * window) }
 	upgradeAfter := func(d decision.Time) func(*shop) {
 		return func(s *shop) {
 			older := s.older
@@ -57,53 +54,23 @@ func TestLearnersWithSilence(t *testing.T) {
 	cases := []struct {
 		name  string
 		also  decision.ModelType // a single run has the online learner and this type
-		until func(*shop)        // the event
+		event func(*shop)
 	}{
 		{"start", decision.Bayesian, func(*shop) {}},
 		{"steady", "", steady},
-		{"growth", "", func(s *shop) { s.perMinute = 6; steady(s); s.perMinute = 60 }},
-		{"slow answers", decision.Bayesian, func(s *shop) { s.delay = 10 * minute; steady(s) }},
+		{"growth", "", growth},
+		{"slow answers", decision.Bayesian, slowAnswers},
 		{"new model", decision.ThompsonBandit, func(s *shop) { steady(s); s.create(*s.a.spec, s.a.evidence.Config()) }},
 		{"training", "", func(s *shop) { steady(s); s.install(t, true) }},
 		{"restore", "", func(s *shop) { steady(s); s.install(t, false) }},
-		{"pause", "", func(s *shop) {
-			s.run(window)
-			s.adapt(evidence.ActionPause)
-			s.run(window)
-			s.adapt(evidence.ActionResume)
-		}},
+		{"pause", "", pause},
 		{"upgrade", decision.ContextualBandit, upgradeAfter(6 * window)},
 	}
 	specs := []learn.Spec{{Type: decision.OnlineLearner}, {Type: decision.Bayesian, AutoLearn: true}, {Type: decision.ThompsonBandit}, {Type: decision.ContextualBandit}}
-	delays, levels := []decision.Time{minute / 2}, []bool{false}
-	if *silenceRuns > 1 {
-		delays, levels = append(delays, 10*minute), append(levels, true)
-	}
 	for _, spec := range specs {
 		for _, c := range cases {
-			if *silenceRuns == 1 && spec.Type != decision.OnlineLearner && spec.Type != c.also {
-				continue
-			}
-			for _, delay := range delays {
-				for _, older := range levels {
-					var means [3]float64
-					var truth float64
-					for seed := range uint64(*silenceRuns) {
-						s := learningShop(spec, delay, older, seed)
-						c.until(s)
-						for i, d := range [...]decision.Time{window / 2, window / 2, window} {
-							s.run(d)
-							truth = s.rate
-							means[i] += s.expected() / float64(*silenceRuns)
-						}
-					}
-					t.Logf("%s%s, %s, answers after %d s, level 12 %v: means %.3f", spec.Type, spec.Config, c.name, delay/1000, older, means)
-					for _, got := range means {
-						if !older && delay < minute && math.Abs(got-truth) > 0.05 { // three standard errors of 750 decisions
-							t.Errorf("%s, %s: the score is %.3f, want about %v", spec.Type, c.name, got, truth)
-						}
-					}
-				}
+			if *silenceRuns > 1 || spec.Type == decision.OnlineLearner || spec.Type == c.also {
+				simulate(t, fmt.Sprint(spec.Type, ", ", c.name), spec, learning(), c.event, (*shop).expected)
 			}
 		}
 	}
@@ -114,7 +81,7 @@ func TestCountsAreExactAfterTheWindows(t *testing.T) {
 	spec := learn.Spec{Type: decision.Bayesian, AutoLearn: true}
 	f := func(name string, older bool, event func(*shop), want int) {
 		t.Helper()
-		s := learningShop(spec, 10*minute, older, 1)
+		s := newShop(spec, learning(), 10*minute, older, 1)
 		s.perMinute = 600 // ten in the second of the event
 		s.run(5 * minute)
 		event(s)
@@ -143,7 +110,7 @@ func TestLearnersWaitForTheLevel(t *testing.T) {
 	for kind, early := range map[decision.ModelType]bool{
 		decision.OnlineLearner: false, decision.Bayesian: false, decision.ThompsonBandit: true, decision.EpsilonGreedy: true, decision.ContextualBandit: true,
 	} {
-		s := learningShop(learn.Spec{Type: kind, AutoLearn: true}, minute/2, true, 1)
+		s := newShop(learn.Spec{Type: kind, AutoLearn: true}, learning(), minute/2, true, 1)
 		s.run(window / 4)
 		if got := s.expected(); got < 0.5 != early {
 			t.Errorf("%s expects %.3f for a rate of %v, counts early: want %v", kind, got, s.rate, early)

@@ -22,7 +22,7 @@ func (a *modelActor) observe(msg *Observe) {
 	}
 	learns, provisional := a.typ.Learns(a.spec), types.CountsProvisionally(a.spec)
 	since := msg.Since // the learner has the provisional silence of the decisions from then on
-	if a.typ.UnlearnsLate {
+	if a.typ.WaitsForLevel(a.spec) {
 		provisional, since = provisional && silence, max(since, a.evidence.Early())
 	}
 	for i := range msg.Outcomes {

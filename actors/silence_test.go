@@ -37,7 +37,7 @@ type shop struct {
 	trained bool
 
 	perMinute int
-	rate      float64
+	rate      float64       // with interaction features: of customers who accepted before
 	delay     decision.Time // the mean, of an exponential distribution that ends with the window
 }
 
@@ -85,7 +85,26 @@ func (s *shop) at() int64 {
 
 func (s *shop) send(m *pending.Match, o decision.Outcome) {
 	o.DecisionID, o.Joined, o.Counted, o.OfferID, o.CategoryID = m.ID, true, m.Counted, m.OfferID, m.CategoryID
+	o.Before = m.Seen.Offer
+	o.Before.Impressions, o.Before.LastContactAt = o.Before.Impressions+1, int64(m.At) // the decision's own
+	if !s.older {
+		o.Seen = m.Seen
+	}
 	s.a.observe(&Observe{Outcomes: []decision.Outcome{o}, Since: int64(s.since), Trained: s.trained, AnyWindow: true, ByOffer: true, At: s.at()})
+}
+
+// customer returns the history and the rate of the next customer. For a model with interaction
+// features, one in four has never accepted, and does so seldom.
+func (s *shop) customer(at decision.Time) (decision.Summary, float64) {
+	if len(s.a.spec.InteractionInputs) == 0 {
+		return decision.Summary{}, s.rate
+	}
+	history := decision.Summary{Impressions: 1, LastContactAt: int64(at) - s.rng.Int64N(int64(48*window))}
+	if s.rng.IntN(4) == 0 {
+		return history, s.rate / 4
+	}
+	history.Positives = 1
+	return history, s.rate
 }
 
 func (s *shop) run(d decision.Time) {
@@ -96,8 +115,9 @@ func (s *shop) run(d decision.Time) {
 		for i := range n {
 			at := s.now + i*step/n
 			id := string(s.pending.NewID(nil, 1, "f", at, s.rng))
-			s.pending.Remember(&pending.Decision{ID: id, TenantID: "t", Tenant: 1, At: at, Window: window, Family: "f", Offers: []pending.Offer{{ID: "o", CategoryID: "k"}}})
-			if s.rng.Float64() < s.rate {
+			history, rate := s.customer(at)
+			s.pending.Remember(&pending.Decision{ID: id, TenantID: "t", Tenant: 1, At: at, Window: window, Family: "f", Offers: []pending.Offer{{ID: "o", CategoryID: "k", History: history}}})
+			if s.rng.Float64() < rate {
 				heap.Push(&s.coming, acceptance{id, at + min(decision.Time(float64(s.delay)*s.rng.ExpFloat64()), window-1)})
 			}
 		}

@@ -24,7 +24,9 @@ func (s *shop) expected() float64 {
 		return v.Rank(&learn.RankRequest{Offers: []learn.Candidate{{ID: "o", Value: 1}}}, nil)[0].Expected
 	}
 	var res learn.Result
-	view.Score(&learn.Request{Row: s.a.spec.AppendOffer(nil, "o", "k", "")}, &res)
+	history := decision.Summary{Impressions: 1, Positives: 1, LastContactAt: int64(s.now - 24*window)}
+	row := history.AppendFeatures(nil, s.a.spec.InteractionInputs, int64(s.now)).Sort()
+	view.Score(&learn.Request{Row: s.a.spec.AppendOffer(row, "o", "k", "")}, &res)
 	return res.Score
 }
 
@@ -76,6 +78,20 @@ func TestLearnersWithSilence(t *testing.T) {
 	}
 }
 
+// Each decision has an impression, which changes the customer's history.
+func TestInteractionFeaturesWithSilence(t *testing.T) {
+	events := map[string]func(*shop){"start": func(*shop) {}}
+	if *silenceRuns > 1 {
+		events["steady"], events["growth"] = steady, growth
+	}
+	for _, kind := range []decision.ModelType{decision.OnlineLearner, decision.Bayesian} {
+		spec := learn.Spec{Type: kind, AutoLearn: true, InteractionInputs: []string{decision.FeaturePositives, decision.FeatureDaysSinceContact}}
+		for name, event := range events {
+			simulate(t, fmt.Sprint(kind, ", ", name), spec, learning(), event, (*shop).expected)
+		}
+	}
+}
+
 // When all windows are over, a bayesian model has counted each decision once, or not at all.
 func TestCountsAreExactAfterTheWindows(t *testing.T) {
 	spec := learn.Spec{Type: decision.Bayesian, AutoLearn: true}
@@ -115,5 +131,9 @@ func TestLearnersWaitForTheLevel(t *testing.T) {
 		if got := s.expected(); got < 0.5 != early {
 			t.Errorf("%s expects %.3f for a rate of %v, counts early: want %v", kind, got, s.rate, early)
 		}
+	}
+	s := newShop(learn.Spec{Type: decision.ThompsonBandit, InteractionInputs: decision.InteractionFeatures}, learning(), minute/2, true, 1)
+	if s.run(window / 4); s.expected() < 0.5 {
+		t.Errorf("a bandit with interaction features expects %.3f, want it to count no silence yet", s.expected())
 	}
 }

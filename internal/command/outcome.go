@@ -10,6 +10,7 @@ import (
 // The binary form of an outcome, the same in the log and in the history:
 //
 //	unassigned optional: the byte markUnassigned
+//	seen       optional: the byte markSeen, then see AppendSeen
 //	decided    optional: the byte markTime, then the decision's time as a varint
 //	flags      1 byte   bit 0: conversion value present; bits 1–2: direction;
 //	                    bit 3: what the decision adds is present; bit 4: joined;
@@ -37,6 +38,7 @@ const (
 	// The marks cannot be flags: no direction has the number 3.
 	markTime       = directionMask << directionShift
 	markUnassigned = markTime | 1
+	markSeen       = markTime | 8
 )
 
 // LevelDecided is the level of the builds that read the time of an outcome's decision.
@@ -44,6 +46,9 @@ const LevelDecided = 9
 
 // LevelUnassigned is the level of the builds that read whether an experiment made an outcome's decision.
 const LevelUnassigned = 13
+
+// LevelSeen is the level of the builds that read the customer's history as a ranking saw it.
+const LevelSeen = 13
 
 // minFieldSize is the encoded size of the shortest field: an empty name and its
 // kind.
@@ -54,6 +59,9 @@ const minFieldSize = 2
 func AppendOutcome(b []byte, o *decision.Outcome) []byte {
 	if o.Unassigned {
 		b = append(b, markUnassigned)
+	}
+	if o.Seen.Known {
+		b = AppendSeen(append(b, markSeen), &o.Seen)
 	}
 	if o.Decided != 0 {
 		b = wire.AppendVarint(append(b, markTime), int64(o.Decided))
@@ -114,6 +122,36 @@ func ReadCounted(r *wire.Reader) *decision.Counted {
 	return &decision.Counted{At: r.Varint(), OfferID: r.String(), CategoryID: r.String(), OfferAttributes: ReadRow(r, nil)}
 }
 
+// AppendSeen appends the two summaries of a history that is known.
+func AppendSeen(b []byte, s *decision.Seen) []byte {
+	return AppendSummary(AppendSummary(b, &s.Offer), &s.Counted)
+}
+
+// ReadSeen reads what AppendSeen wrote.
+func ReadSeen(r *wire.Reader) decision.Seen {
+	return decision.Seen{Known: true, Offer: ReadSummary(r), Counted: ReadSummary(r)}
+}
+
+// AppendSummary appends the last contact as a varint and, if there was one, impressions, positives
+// and negatives as uvarints.
+func AppendSummary(b []byte, s *decision.Summary) []byte {
+	if b = wire.AppendVarint(b, s.LastContactAt); s.IsZero() {
+		return b
+	}
+	for _, n := range [...]uint32{s.Impressions, s.Positives, s.Negatives} {
+		b = wire.AppendUvarint(b, uint64(n))
+	}
+	return b
+}
+
+// ReadSummary reads what AppendSummary wrote.
+func ReadSummary(r *wire.Reader) (s decision.Summary) {
+	if s.LastContactAt = r.Varint(); !s.IsZero() {
+		s.Impressions, s.Positives, s.Negatives = uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint())
+	}
+	return s
+}
+
 // decided reports whether the outcome has what only a decision adds.
 func decided(o *decision.Outcome) bool { return o.Family != "" || len(o.OfferAttributes) > 0 }
 
@@ -126,6 +164,10 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 	if unassigned {
 		flags = r.Byte()
 	}
+	var seen decision.Seen
+	if flags == markSeen {
+		seen, flags = ReadSeen(r), r.Byte()
+	}
 	if flags == markTime {
 		decidedAt, flags = r.Varint(), r.Byte()
 	}
@@ -137,7 +179,7 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 		ChannelID: r.String(), PlacementID: r.String(), ModelID: r.String(), DecisionID: r.String(),
 		IdempotencyKey: r.String(), At: r.Varint(),
 		Direction: decision.Direction(flags >> directionShift & directionMask), Joined: flags&flagJoined != 0,
-		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt), Unassigned: unassigned,
+		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt), Unassigned: unassigned, Seen: seen,
 	}
 	if flags&flagValue != 0 {
 		o.HasValue, o.ConversionValue = true, r.Float()

@@ -98,8 +98,10 @@ type Outcome struct {
 	// Decided is when a joined decision was made whose id does not say that; 0: not known. See DecidedAt.
 	Decided Time
 	// Before is the customer's history with the offer as it stood before this
-	// outcome; set when applied, it lets training see what a score would have.
+	// outcome; set when applied.
 	Before Summary
+	// Seen is the history when the joined decision was made. See History.
+	Seen Seen
 	// Earlier has the outcomes that the decision had before this one, each kind once;
 	// set when applied, it lets every model see whether this one is its first label.
 	Earlier []OutcomeKind
@@ -152,7 +154,17 @@ func (o *Outcome) Silence() Outcome {
 	s := *o
 	s.Type, s.Class, s.At = NoResponse, Neutral, o.Counted.At
 	s.OfferID, s.CategoryID, s.OfferAttributes = o.Counted.OfferID, o.Counted.CategoryID, o.Counted.OfferAttributes
+	s.Seen.Offer = o.Seen.Counted
 	return s
+}
+
+// History returns the customer's history with the offer that models learn from, and as of when: what the
+// score saw, if that is known. Before may have the decision's own impression, whose age gives the label away.
+func (o *Outcome) History() (history *Summary, at int64) {
+	if decided, ok := o.DecidedAt(); ok && o.Seen.Known {
+		return &o.Seen.Offer, int64(decided)
+	}
+	return &o.Before, o.At
 }
 
 // DecidedAt returns when the outcome's decision was made, to the second. It is known of joined

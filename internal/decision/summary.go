@@ -8,6 +8,14 @@ type Summary struct {
 	LastContactAt int64 // Unix milliseconds, 0 = never
 }
 
+// Seen is the customer's history as a ranking saw it. All outcomes of the decision have the same,
+// whatever came in between.
+type Seen struct {
+	Known   bool    // false without a joined decision, and below command.LevelSeen
+	Offer   Summary // with the outcome's offer
+	Counted Summary // with the offer of Outcome.Counted
+}
+
 // IsZero reports whether there is no history.
 func (s *Summary) IsZero() bool { return s.LastContactAt == 0 }
 

@@ -331,9 +331,10 @@ func TestOutcomesArriveAtOtherNodes(t *testing.T) {
 	for _, n := range nodes[1:] {
 		until(t, n.ctx, func() bool { _, err := n.Registry.Model("t1", m.ID); return err == nil })
 	}
+	nodes[1].record(outcome("impression", "C7", travel.ID), outcome("impression", "C7", cashback.ID))
 	id, _ := nodes[1].decide(m.ID, "C7", travel, cashback)
-	if o := nodes[2].respond(id, "accept"); !o.Joined || o.CustomerID != "C7" {
-		t.Errorf("at another node the outcome is %+v, want it joined", o.Outcome)
+	if o := nodes[2].respond(id, "accept"); !o.Joined || o.CustomerID != "C7" || o.Seen.Offer.Impressions != 1 {
+		t.Errorf("at another node the outcome is %+v, want it joined, with the history that the ranking saw", o.Outcome)
 	}
 
 	both, _ := nodes[1].decide(m.ID, "C8", travel)

@@ -90,14 +90,6 @@ func (b *Batch) Record(tenant uint32, o *decision.Outcome, encoded []byte, impre
 	b.retain(t)
 }
 
-// Before returns what Record would set as the outcome's Before.
-func (b *Batch) Before(tenant uint32, o *decision.Outcome) decision.Summary {
-	if t := b.image.tenant(tenant); t != nil {
-		return t.summaries.Before(o)
-	}
-	return decision.Summary{}
-}
-
 func (b *Batch) write(space uint32, o *decision.Outcome, encoded []byte) {
 	b.tail = appendTail(b.tail[:0], o)
 	op := b.writes.SetDeferred(rowKeySize, 1+len(encoded)+len(b.tail))

@@ -34,7 +34,7 @@ type Interaction struct {
 	Context         string   `parquet:"context"`
 	OfferAttributes string   `parquet:"offerAttributes"`
 	Joined          bool     `parquet:"joined"`
-	// What the customer had done with the offer before.
+	// What the customer had done with the offer before: before the decision, where that is known.
 	PastImpressions int64  `parquet:"pastImpressions"`
 	PastPositives   int64  `parquet:"pastPositives"`
 	PastNegatives   int64  `parquet:"pastNegatives"`
@@ -58,12 +58,13 @@ func interactionOf(o *decision.Outcome, buf []byte) (Interaction, []byte) {
 		return string(buf)
 	}
 	own := strings.Clone // rows wait to be written together
+	past, _ := o.History()
 	i := Interaction{
 		InteractionID: o.ID.String(), Timestamp: o.At, CustomerID: own(o.CustomerID), OfferID: own(o.OfferID), CategoryID: own(o.CategoryID),
 		ChannelID: own(o.ChannelID), PlacementID: own(o.PlacementID), Direction: o.Direction.String(), ModelID: own(o.ModelID), Family: own(o.Family),
 		DecisionID: own(o.DecisionID), ImportID: own(o.ImportID), Outcome: own(o.Type), Classification: o.Class.String(),
 		Attributes: row(o.Attributes), Context: row(o.Context), OfferAttributes: row(o.OfferAttributes), Joined: o.Joined, DecidedAt: known(int64(o.Decided)),
-		PastImpressions: int64(o.Before.Impressions), PastPositives: int64(o.Before.Positives), PastNegatives: int64(o.Before.Negatives), PastContact: known(o.Before.LastContactAt),
+		PastImpressions: int64(past.Impressions), PastPositives: int64(past.Positives), PastNegatives: int64(past.Negatives), PastContact: known(past.LastContactAt),
 	}
 	if o.HasValue {
 		v := o.ConversionValue
@@ -96,6 +97,9 @@ func (i *Interaction) outcome(o *decision.Outcome) error {
 	}
 	if i.PastContact != nil {
 		o.Before.LastContactAt = *i.PastContact
+	}
+	if o.Joined { // so that the days since the contact end at the decision
+		o.Seen = decision.Seen{Known: true, Offer: o.Before}
 	}
 	if i.ConversionValue != nil {
 		o.ConversionValue, o.HasValue = *i.ConversionValue, true

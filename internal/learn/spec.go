@@ -124,7 +124,8 @@ func (s *Spec) Example(modelID string, o *decision.Outcome, ex *Example, scratch
 			*scratch = mergeOver(*scratch, o.OfferAttributes)
 		}
 		if len(s.InteractionInputs) > 0 {
-			*scratch = o.Before.AppendFeatures(*scratch, s.InteractionInputs, o.At).Sort()
+			history, at := o.History()
+			*scratch = history.AppendFeatures(*scratch, s.InteractionInputs, at).Sort()
 		}
 		*scratch = s.AppendOffer(*scratch, o.OfferID, o.CategoryID, o.ChannelID)
 		row = *scratch

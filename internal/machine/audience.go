@@ -62,14 +62,14 @@ func (m *Machine) survey(t *tenantRuntime) {
 	if t.surveyed == m.Directory.ModelChanges() {
 		return
 	}
-	t.surveyed, t.guests, t.audience, t.readsBefore = m.Directory.ModelChanges(), nil, nil, false
+	t.surveyed, t.guests, t.audience = m.Directory.ModelChanges(), nil, nil
 	learners, largest := 0, 0
 	for _, mr := range t.models {
 		if mr.guest() {
 			t.guests = append(t.guests, mr)
 		}
 		if mr.learns {
-			learners, t.readsBefore = learners+1, t.readsBefore || len(mr.spec.InteractionInputs) > 0
+			learners++
 			members, _ := m.Catalogue.Members(t.ID, mr.spec.Family)
 			largest = max(largest, len(members))
 		}

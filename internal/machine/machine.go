@@ -84,10 +84,9 @@ type tenantRuntime struct {
 	catalogue.Tenant
 	models map[string]*Model
 	// guests also learn from other families than their own; see survey.
-	guests      []*Model
-	audience    []*Model // the memory of Machine.audience
-	surveyed    uint64   // Directory.ModelChanges at that time
-	readsBefore bool     // a model that counts outcomes has inputs from the customer's history
+	guests   []*Model
+	audience []*Model // the memory of Machine.audience
+	surveyed uint64   // Directory.ModelChanges at that time
 	// batch has what this entry recorded so far; the first sent of it went to
 	// the actors, which share it and read only.
 	batch []decision.Outcome

@@ -69,9 +69,6 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 	}
 	if o.Provisional {
 		m.count(ctx, t, o, false)
-		if m.survey(t); t.readsBefore && m.evidenceTime(ctx) != 0 {
-			o.Before = ctx.batch.Before(t.Ordinal, o) // blend scores it
-		}
 		return OutcomeResult{} // nothing happened that the history could have
 	}
 	if o.DecisionID != "" {

@@ -140,7 +140,8 @@ func TestDamagedFilesAreRefused(t *testing.T) {
 
 func TestAnotherNodeIsAskedOnce(t *testing.T) {
 	s, all := filled(t, 100)
-	question := AppendQuestions(nil, 1, "t1", []Question{{ID: all[3].ID}, {ID: "nobody's"}, {ID: all[7].ID, OfferID: "offer-3"}})
+	asked := []Question{{ID: all[3].ID}, {ID: "nobody's"}, {ID: all[7].ID, OfferID: "offer-3"}}
+	question := AskSeen(AppendKeys(AppendHints(AppendQuestions(nil, 1, "t1", asked), asked), asked))
 	answer, err := s.Answer(string(question))
 	if err != nil {
 		t.Fatal(err)

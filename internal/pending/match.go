@@ -27,6 +27,8 @@ type Match struct {
 
 	// Counted is set when the decision's silence counted provisionally.
 	Counted *decision.Counted
+	// Seen has the customer's history with the offer, and with that of Counted.
+	Seen decision.Seen
 	// Ambiguous: a decision of another family fits the outcome as well.
 	Ambiguous bool
 	// Own: the key that sends the outcome chose the decision's id.

@@ -10,7 +10,9 @@ import (
 
 // The decisions of a tenant that moves to another cluster go there node by node, in Parts parts.
 // Of each decision: whether it was labelled and counted, its window, id, time, model, family,
-// variant, experiment, version, customer and channel, its features, and its offers.
+// variant, experiment, version, customer and channel, its features, and its offers. With the
+// flag movedHistories, their histories follow.
+const movedHistories = 0x80
 
 // Parts is in how many parts the decisions of a tenant are read.
 const Parts = shardCount
@@ -45,6 +47,7 @@ func (sh *shard) knows(v *view, c *chunk, at int) bool {
 }
 
 func (v *view) appendAll(b []byte, window decision.Time, node uint32) []byte {
+	flags := len(b)
 	b = append(b, v.flags&(flagLabeled|flagCounted))
 	b = wire.AppendUvarint(b, uint64(window))
 	b = wire.AppendBytes(b, v.appendID(nil, node))
@@ -69,7 +72,10 @@ func (v *view) appendAll(b []byte, window decision.Time, node uint32) []byte {
 		b = wire.AppendString(wire.AppendString(b, offer.String()), offer.String())
 		b = command.AppendRow(wire.AppendFloat(b, float64(state)), command.ReadRow(&offer, nil))
 	}
-	return b
+	if v.body.Len() > 0 {
+		b[flags] |= movedHistories
+	}
+	return append(b, v.body.Rest()...)
 }
 
 // Moved is a decision that came from another cluster.
@@ -96,6 +102,10 @@ func ReadMoved(form string, tenant uint32, tenantID string) ([]Moved, error) {
 			}
 			d.Offers = append(d.Offers, o)
 		}
+		if d.flags&movedHistories != 0 {
+			d.flags &^= movedHistories
+			readHistories(&r, len(d.Offers), func(rank int, history decision.Summary) { d.Offers[rank].History = history })
+		}
 		all = append(all, d)
 	}
 	return all, r.Close()
@@ -103,7 +113,7 @@ func ReadMoved(form string, tenant uint32, tenantID string) ([]Moved, error) {
 
 // Append appends the decision as AppendTenant does.
 func (d *Moved) Append(b []byte) []byte {
-	b = wire.AppendUvarint(append(b, d.flags), uint64(d.Window))
+	b = wire.AppendUvarint(append(b, d.flags|movedHistories), uint64(d.Window))
 	b = wire.AppendUvarint(wire.AppendString(b, d.ID), uint64(d.At))
 	for _, s := range [...]string{d.ModelID, d.Family, d.Variant, d.ExperimentID, d.ChannelID} {
 		b = wire.AppendString(b, s)
@@ -114,7 +124,7 @@ func (d *Moved) Append(b []byte) []byte {
 		o := &d.Offers[i]
 		b = command.AppendRow(wire.AppendFloat(wire.AppendString(wire.AppendString(b, o.ID), o.CategoryID), o.Propensity), o.Attributes)
 	}
-	return b
+	return appendHistories(b, d.Offers)
 }
 
 // Take remembers decisions that came from another cluster, but for those that are known.

@@ -181,3 +181,25 @@ func TestARepeatedRankingIsNotSilentTwice(t *testing.T) {
 		}
 	}
 }
+
+// An answer to another offer takes the silence back with the history of the offer that it counted for.
+func TestSeenHasTheHistoryOfTheCountedOffer(t *testing.T) {
+	s := New(Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20})
+	d := newDecision(s, 1_700_000_000_000, rand.New(rand.NewPCG(1, 2)))
+	d.Offers[0].History = decision.Summary{Negatives: 7, LastContactAt: 1}
+	s.remember(d, flagCounted, false)
+	asked := []Question{{ID: d.ID, OfferID: "offer-2"}}
+	older := AppendKeys(AppendHints(AppendQuestions(nil, 1, "t1", asked), asked), asked)
+	for question, want := range map[string]decision.Seen{
+		string(older):          {},
+		string(AskSeen(older)): {Known: true, Offer: d.Offers[2].History, Counted: d.Offers[0].History},
+	} {
+		answer, err := s.Answer(question)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := ReadAnswer(string(answer), 1); err != nil || got[0].Seen != want {
+			t.Errorf("another node is answered %+v, %v, want %+v", got[0].Seen, err, want)
+		}
+	}
+}

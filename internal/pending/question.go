@@ -14,14 +14,16 @@ import (
 // decision its id and the offer's; the answer has for each what is known: nothing, the
 // match, or the match and that its silence counted. Hints may follow the question: per decision the
 // customer, the model, its family and the key's families. Only then may a match be ambiguous. The hints may
-// be followed by the key's id for each decision. Only then may a match have the bit ownBit.
+// be followed by the key's id for each decision. Only then may a match have the bit ownBit. The keys
+// may be followed by the byte 1. Only then may a match have the bit seenBit: the history follows it.
 const (
 	unknown = iota
 	matched
 	matchedCounted
 	matchedAmbiguous
 
-	ownBit = 0x80
+	ownBit  = 0x80
+	seenBit = 0x40
 )
 
 // Question says which decision an outcome means. Families may use the same id for their decisions.
@@ -91,6 +93,9 @@ func AppendKeys(b []byte, asked []Question) []byte {
 	return b
 }
 
+// AskSeen makes a question with keys ask for Match.Seen too. It needs command.LevelSeen.
+func AskSeen(b []byte) []byte { return wire.AppendBool(b, true) }
+
 // AppendQuestions appends the question for decisions of a tenant.
 func AppendQuestions(b []byte, tenant uint32, tenantID string, asked []Question) []byte {
 	b = wire.AppendString(wire.AppendUvarint(b, uint64(tenant)), tenantID)
@@ -118,24 +123,31 @@ func (s *Store) Answer(question string) ([]byte, error) {
 		}
 	}
 	keys := r.Len() > 0
+	for i := 0; keys && i < len(asked); i++ {
+		asked[i].KeyID = r.String()
+	}
+	seen := r.Len() > 0 && r.Bool()
 	var b []byte
 	for _, q := range asked {
-		if keys {
-			q.KeyID = r.String()
-		}
-		m, own := s.Seek(tenant, tenantID, &q), byte(0)
+		m, bits := s.Seek(tenant, tenantID, &q), byte(0)
 		if m.Own {
-			own = ownBit
+			bits = ownBit
+		}
+		if seen && m.Seen.Known {
+			bits |= seenBit
 		}
 		switch {
 		case m.ID == "":
 			b = append(b, unknown)
 		case m.Ambiguous && hints:
-			b = m.append(append(b, matchedAmbiguous|own))
+			b = m.append(append(b, matchedAmbiguous|bits))
 		case m.Counted == nil:
-			b = m.append(append(b, matched|own))
+			b = m.append(append(b, matched|bits))
 		default:
-			b = command.AppendCounted(m.append(append(b, matchedCounted|own)), m.Counted)
+			b = command.AppendCounted(m.append(append(b, matchedCounted|bits)), m.Counted)
+		}
+		if bits&seenBit != 0 {
+			b = command.AppendSeen(b, &m.Seen)
 		}
 	}
 	return b, r.Close()
@@ -148,13 +160,16 @@ func ReadAnswer(answer string, count int) ([]Match, error) {
 	r := wire.NewReader(strings.Clone(answer))
 	for i := range all {
 		head := r.Byte()
-		known := head &^ ownBit
+		known := head &^ (ownBit | seenBit)
 		if known != unknown {
 			all[i] = readMatch(&r)
 			all[i].Ambiguous, all[i].Own = known == matchedAmbiguous, head&ownBit != 0
 		}
 		if known == matchedCounted {
 			all[i].Counted = command.ReadCounted(&r)
+		}
+		if head&seenBit != 0 {
+			all[i].Seen = command.ReadSeen(&r)
 		}
 	}
 	return all, r.Close()

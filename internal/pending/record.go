@@ -23,6 +23,7 @@ import (
 //	values    of the features, in their order, see appendValue
 //	offers    uvarint, then for each a ref (id, category, attributes) and its
 //	          propensity (4 bytes, see packedState)
+//	histories see appendHistories; older builds wrote none
 //
 // A ref is the place of the part in the chunk, 3 bytes, little endian.
 const (
@@ -84,6 +85,7 @@ func (r *record) encode(d *Decision, node uint32) {
 		bits := math.Float32bits(float32(o.Propensity))
 		r.body = append(r.body, byte(bits), byte(bits>>8), byte(bits>>16), byte(bits>>24))
 	}
+	r.body = appendHistories(r.body, d.Offers)
 }
 
 // refer ends a part and leaves room for the reference to it.
@@ -234,7 +236,9 @@ func (v *view) match(offerID string, node uint32) (m Match, ok bool) {
 		readValue(&v.body, &row[i])
 	}
 	m.Row = row.Clone()
-	for i := range v.body.Count(entrySize) {
+	n := v.body.Count(entrySize)
+	entries := v.body.Offset()
+	for i := range n {
 		offer := v.part()
 		state := readState(&v.body)
 		id, category := offer.String(), offer.String()
@@ -248,6 +252,7 @@ func (v *view) match(offerID string, node uint32) (m Match, ok bool) {
 			m.OfferID, m.Propensity = strings.Clone(id), float64(state.unpack().propensity)
 			m.CategoryID = strings.Clone(category)
 			m.Offer = command.ReadRow(&offer, nil).Clone()
+			m.Seen = v.seen(entries, n, i, counted)
 			ok = offer.Err() == nil
 		}
 		if ok && i >= counted {

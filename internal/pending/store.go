@@ -35,8 +35,9 @@ type Decision struct {
 type Offer struct {
 	ID         string
 	CategoryID string
-	Attributes decision.Row // the offer's own, sorted by name
-	Propensity float64      // the probability of ranking first; 0: not known
+	Attributes decision.Row     // the offer's own, sorted by name
+	Propensity float64          // the probability of ranking first; 0: not known
+	History    decision.Summary // the customer's with it
 }
 
 // Options are a store's bounds.

@@ -31,6 +31,7 @@ func newDecision(s *Store, at decision.Time, rng *rand.Rand) *Decision {
 			{Name: "category", Kind: decision.Text, Text: "cards"}, {Name: "fee", Kind: decision.Number, Num: float64(i) * 9.5},
 		}})
 	}
+	d.Offers[2].History = decision.Summary{Impressions: 3, Positives: 2, Negatives: 1, LastContactAt: int64(at - hour)}
 	return d
 }
 
@@ -44,7 +45,7 @@ func wantMatch(t *testing.T, got Match, d *Decision, offer int) {
 	want := Match{
 		ID: d.ID, TenantID: d.TenantID, Tenant: d.Tenant, At: d.At, ModelID: d.ModelID, Family: d.Family, Variant: d.Variant, ExperimentID: d.ExperimentID,
 		Version: d.Version, CustomerID: d.CustomerID, ChannelID: d.ChannelID, CategoryID: d.Offers[offer].CategoryID, Row: d.Row, OfferID: d.Offers[offer].ID, Offer: d.Offers[offer].Attributes,
-		Propensity: float64(float32(d.Offers[offer].Propensity)),
+		Propensity: float64(float32(d.Offers[offer].Propensity)), Seen: decision.Seen{Known: true, Offer: d.Offers[offer].History},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("the decision is remembered as\n%+v, want\n%+v", got, want)

@@ -151,7 +151,7 @@ func (s *Service) remember(req *Request, a *Answer) {
 	for i := range a.Ranked {
 		r := &a.Ranked[i]
 		offer := &req.Offers[r.Index]
-		d.Offers = append(d.Offers, pending.Offer{ID: offer.ID, CategoryID: offer.CategoryID, Attributes: offer.Attributes, Propensity: r.Propensity})
+		d.Offers = append(d.Offers, pending.Offer{ID: offer.ID, CategoryID: offer.CategoryID, Attributes: offer.Attributes, Propensity: r.Propensity, History: r.History})
 	}
 	s.config.Pending.Remember(d)
 	clear(d.Offers) // what they were made of belongs to the request

@@ -139,8 +139,8 @@ func IsContact(o *decision.Outcome, impression bool) bool {
 	return o.OfferID != "" && o.CustomerID != "" && (impression || o.Class != decision.Neutral)
 }
 
-// Before returns the summary of an outcome's customer with its offer. It is for the goroutine that records.
-func (t *Table) Before(o *decision.Outcome) decision.Summary {
+// summaryOf returns the summary of an outcome's customer with its offer. It is for the goroutine that records.
+func (t *Table) summaryOf(o *decision.Outcome) decision.Summary {
 	t.before.Open(t, o.CustomerID)
 	before, _ := t.before.Summary(o.OfferID)
 	t.before.customer = "" // part of the log's entry
@@ -151,7 +151,7 @@ func (t *Table) Before(o *decision.Outcome) decision.Summary {
 // returns the summary as it was before.
 func (t *Table) Record(o *decision.Outcome, impression bool, limits *Limits) decision.Summary {
 	if !IsContact(o, impression) {
-		return t.Before(o)
+		return t.summaryOf(o)
 	}
 	if len(o.CustomerID) > MaxCustomerID {
 		t.counters.Untracked.Add(1)

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/history"
@@ -153,7 +154,7 @@ func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome) strin
 
 // complete fills in what the outcome does not say itself.
 func complete(o *decision.Outcome, m *pending.Match) {
-	o.Joined, o.Counted, o.Unassigned = true, m.Counted, m.ExperimentID == ""
+	o.Joined, o.Counted, o.Seen, o.Unassigned = true, m.Counted, m.Seen, m.ExperimentID == ""
 	if _, known := o.DecidedAt(); !known {
 		o.Decided = m.At
 	}
@@ -233,6 +234,9 @@ func (s *Outcomes) askDecisions(ctx context.Context, t catalogue.Tenant, member 
 	}
 	if s.hasLevel(pending.LevelKeys) {
 		question = pending.AppendKeys(question, questions)
+	}
+	if s.hasLevel(command.LevelSeen) {
+		question = pending.AskSeen(question)
 	}
 	reply, err := s.Node.AskMember(ctx, member, question)
 	if err == nil {

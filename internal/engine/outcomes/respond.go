@@ -113,9 +113,10 @@ func (s *Outcomes) proposeOutcomes(ctx context.Context, w *core.Write, outcomes 
 // fitLevel returns the level that the outcomes need. Until the log has it, it removes what an
 // older node cannot read.
 func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
-	var timed, unassigned bool
+	var timed, unassigned, seen bool
 	for i := range outcomes {
-		timed, unassigned = timed || outcomes[i].Decided != 0, unassigned || outcomes[i].Unassigned
+		o := &outcomes[i]
+		timed, unassigned, seen = timed || o.Decided != 0, unassigned || o.Unassigned, seen || o.Seen.Known
 	}
 	if timed = timed && s.hasLevel(command.LevelDecided); timed {
 		level = command.LevelDecided
@@ -123,10 +124,16 @@ func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
 	if unassigned = unassigned && len(s.Machine.Directory.Experiments()) > 0 && s.hasLevel(command.LevelUnassigned); unassigned {
 		level = command.LevelUnassigned
 	}
+	if seen = seen && s.hasLevel(command.LevelSeen); seen {
+		level = command.LevelSeen
+	}
 	for i := range outcomes {
 		o := &outcomes[i]
 		if o.Unassigned = o.Unassigned && unassigned; !timed {
 			o.Decided = 0
+		}
+		if !seen {
+			o.Seen = decision.Seen{}
 		}
 	}
 	return level

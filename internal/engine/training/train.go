@@ -141,10 +141,9 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		return err
 	}
 	trained.Metrics.Warnings = warnings(&spec, &trained.Metrics)
-	if spec.Reward.Silence && modelconfig.Blends(&rec.Model, &spec) && s.Level() < command.LevelEvidence {
-		trained.Metrics.Warnings = append(trained.Metrics.Warnings, blendWarning)
+	if s.Level() < command.LevelEvidence {
+		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.Blends(&rec.Model, &spec))...)
 	}
-	trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, s.Level() >= command.LevelEvidence)...)
 	src.Describe(&trained.Metrics)
 	metrics, err := json.Marshal(trained.Metrics)
 	if err != nil {

@@ -41,22 +41,13 @@ func warnings(spec *learn.Spec, m *learn.Metrics) []string {
 	return nil
 }
 
-// silenceWarnings is for a model that learns successes at once and silence a window later. upgraded
-// says that the log has command.LevelEvidence.
-func silenceWarnings(spec *learn.Spec, upgraded bool) []string {
-	const late = "the model learns successes at once and silence only after the reward window, so scores are far too high after traffic begins or grows, and after a training; "
+// silenceWarnings is for a model that counts successes at once and silence a window later, in its
+// learner or in blend. That happens only below command.LevelEvidence.
+func silenceWarnings(spec *learn.Spec, blends bool) []string {
 	t, ok := types.Of(spec.Type)
-	switch {
-	case !ok || !t.Learns(spec) || !spec.Reward.Silence:
-	case !types.CountsProvisionally(spec):
-		return []string{late + "remove interactionFeatures, or use a model that learns by training alone"}
-	case t.UnlearnsLate && !upgraded:
-		return []string{late + "this ends when the upgrade of the cluster is complete"}
+	if !ok || !spec.Reward.Silence || !blends && !(t.Learns(spec) && t.WaitsForLevel(spec)) {
+		return nil
 	}
-	return nil
+	return []string{"the model counts successes at once and silence only after the reward window, so scores are far too high after traffic begins or grows, " +
+		"and after a training; this ends when the upgrade of the cluster is complete"}
 }
-
-// blendWarning is for a model whose scores blend will correct by successes alone: below
-// command.LevelEvidence. A training empties the sums of blend, so no earlier outcomes hold the correction back.
-const blendWarning = "blend counts successes at once and silence only after the reward window, so scores are far too high for some windows " +
-	"after traffic begins or grows; this ends when the upgrade of the cluster is complete"

@@ -33,18 +33,21 @@ func TestWarningsOfATraining(t *testing.T) {
 }
 
 func TestWarningsOfLateSilence(t *testing.T) {
-	f := func(spec learn.Spec, upgraded bool, want string) {
+	f := func(spec learn.Spec, blends bool, want int) {
 		t.Helper()
+		if got := silenceWarnings(&spec, blends); got != nil {
+			t.Errorf("%+v ignores silence: got %q, want no warning", spec, got)
+		}
 		spec.Reward.Silence = true
-		if got := strings.Join(silenceWarnings(&spec, upgraded), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
-			t.Errorf("%+v: got %q, want %q", spec, got, want)
+		if got := silenceWarnings(&spec, blends); len(got) != want {
+			t.Errorf("%+v: got %q, want %d warnings", spec, got, want)
 		}
 	}
 	history := []string{"interaction.impressions"}
-	f(learn.Spec{Type: decision.OnlineLearner}, true, "")
-	f(learn.Spec{Type: decision.OnlineLearner}, false, "upgrade")
-	f(learn.Spec{Type: decision.ContextualBandit}, false, "")
-	f(learn.Spec{Type: decision.ContextualBandit, InteractionInputs: history}, true, "interactionFeatures")
-	f(learn.Spec{Type: decision.Bayesian, InteractionInputs: history, AutoLearn: true}, true, "interactionFeatures")
-	f(learn.Spec{Type: decision.Bayesian, InteractionInputs: history}, false, "")
+	f(learn.Spec{Type: decision.OnlineLearner}, false, 1)
+	f(learn.Spec{Type: decision.OnlineLearner}, true, 1)
+	f(learn.Spec{Type: decision.LogisticRegression}, true, 1)
+	f(learn.Spec{Type: decision.ThompsonBandit}, false, 0)
+	f(learn.Spec{Type: decision.ThompsonBandit, InteractionInputs: history}, false, 1)
+	f(learn.Spec{Type: decision.Bayesian, InteractionInputs: history}, false, 0)
 }

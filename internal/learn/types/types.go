@@ -69,11 +69,16 @@ func (t *Type) Learns(spec *learn.Spec) bool {
 }
 
 // CountsProvisionally reports whether a model counts a silent decision as a negative before its
-// reward window ends: it must be able to take that back. It cannot with interaction features, which
-// have changed when the answer comes. See also Type.UnlearnsLate.
+// reward window ends: it must be able to take that back. See also Type.WaitsForLevel.
 func CountsProvisionally(spec *learn.Spec) bool {
 	t, ok := Of(spec.Type)
-	return ok && t.Unlearns && t.Learns(spec) && spec.Reward.Silence && len(spec.InteractionInputs) == 0
+	return ok && t.Unlearns && t.Learns(spec) && spec.Reward.Silence
+}
+
+// WaitsForLevel reports whether a model counts provisionally only from command.LevelEvidence on. Below
+// it, interaction features have changed when the answer comes.
+func (t *Type) WaitsForLevel(spec *learn.Spec) bool {
+	return t.UnlearnsLate || len(spec.InteractionInputs) > 0
 }
 
 // Of returns the entry of a model type; ok is false for types this engine cannot

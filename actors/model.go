@@ -102,9 +102,10 @@ func (a *modelActor) Receive(ctx actor.Context) {
 			a.lift(msg.At)
 		}
 		a.write(msg.Index, msg.Pending, func() error {
-			if !counted {
+			switchedOn := !before.Reward.Silence && a.countsSilence(msg.At)
+			if !counted || switchedOn && a.evidence.Early() != 0 { // it may have the silence of open decisions
 				a.beginEvidence(msg.At)
-			} else if !before.Reward.Silence && a.countsSilence(msg.At) {
+			} else if switchedOn {
 				a.evidence.CountEarly(msg.At)
 			} else if a.countsSilence(msg.At) && types.CountsProvisionally(a.spec) && !types.CountsProvisionally(before) {
 				a.evidence.ForgetScores(msg.At) // the learner has missed the silence of open decisions

@@ -5,6 +5,7 @@ import (
 	"math"
 	"testing"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
@@ -217,5 +218,30 @@ func TestAnOutcomeOfTheFutureFadesNoEvidence(t *testing.T) {
 		if got := n.scoreOf(id, "o1").Score; math.Abs(got-11.0/101) > 0.02 {
 			t.Errorf("the score is %.3f, want about 0.109", got)
 		}
+	}
+}
+
+// The decisions that are open then have their silence in the evidence already.
+func TestSilenceThatIsSwitchedOffAndOnCountsOnce(t *testing.T) {
+	n := fresh(t, quick)
+	config := func(silence string) string { return `{"adaptive":"ladder","reward":{"silence":"` + silence + `"}}` }
+	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", config("negative"))
+	var last decision.Time
+	for i := range 200 {
+		if id, _ := n.decide(m.ID, fmt.Sprint("c", i), travel); i%10 < 3 {
+			n.respond(id, "accept")
+		}
+		last = now()
+	}
+	n.Outcomes.CountSilence(n.ctx, now()+oneHour/2)
+	until(t, n.ctx, func() bool { return now() > last+10 })
+	for _, silence := range []string{"ignore", "negative"} {
+		if _, _, err := n.Registry.UpdateModel(n.ctx, n.w(), m.ID, with(t, catalogue.ModelFields{}, "learningConfig", config(silence))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
+	if got := n.scoreOf(m.ID, travel.ID).Score; math.Abs(got-0.3) > 0.03 {
+		t.Errorf("the score is %.3f with the evidence %s, want about 0.3", got, n.evidenceOf(m.ID, evidence.ScopeOffer))
 	}
 }

@@ -475,7 +475,7 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 		if !labels && !earns || x.forgot(o) {
 			continue
 		}
-		if i, hash := x.placeOf(o); i >= 0 && decided/1000 >= x.from/1000 && x.recount.counts(hash, decided, known, window) { // ids of decisions have their second
+		if i, hash := x.placeOf(o, c.settings.Level); i >= 0 && decided/1000 >= x.from/1000 && x.recount.counts(hash, decided, known, window) { // ids of decisions have their second
 			if labels {
 				x.tallies[i].Add(hash, o.Class == decision.Positive, int64(decided), int64(window), int64(now))
 			}
@@ -498,7 +498,7 @@ func (c *Catalogue) EachTrial(tenantID string, o *decision.Outcome, f func(exper
 		return
 	}
 	for _, x := range t.active {
-		if i, _ := x.placeOf(o); i >= 0 {
+		if i, _ := x.placeOf(o, c.settings.Level); i >= 0 {
 			f(x.ID, x.tallies[i].variant)
 		}
 	}
@@ -506,13 +506,16 @@ func (c *Catalogue) EachTrial(tenantID string, o *decision.Outcome, f func(exper
 
 // placeOf returns the place of the variant that an outcome counts for, −1 for none, and the hash
 // of its customer.
-func (x *experimentRecord) placeOf(o *decision.Outcome) (int, uint64) {
+func (x *experimentRecord) placeOf(o *decision.Outcome, level uint8) (int, uint64) {
 	if decision.Time(o.At) < x.StartedAt {
 		return -1, 0
 	}
 	a := x.plan.Assign(o.CustomerID, o.At)
-	return x.variantOf(o, a), a.Hash
+	return x.variantOf(o, a, level), a.Hash
 }
+
+// levelAssigned is the level of the log from which an outcome that is not joined counts for its customer's variant.
+const levelAssigned = 13
 
 // variantOf returns the place of the variant that an outcome belongs to, −1 for
 // none: the one whose model made the decision, where the outcome names it; else the
@@ -522,9 +525,13 @@ func (x *experimentRecord) placeOf(o *decision.Outcome) (int, uint64) {
 // A decision that the experiment did not make is treated like one without a model. Such traffic
 // mostly goes to the champion alone. By its customers it reaches all variants equally, and clients
 // that ask for the assignment and then call its model still count.
-func (x *experimentRecord) variantOf(o *decision.Outcome, a experiment.Assignment) int {
+//
+// Without a joined decision nobody knows who chose the model. For a customer whom the experiment has
+// met, it chose that of the assignment. Outcomes from before its creation are those of an earlier system.
+func (x *experimentRecord) variantOf(o *decision.Outcome, a experiment.Assignment, level uint8) int {
 	const holdout, champion = 0, 1
-	byCustomer := o.ModelID == "" || o.Unassigned && x.Uses(o.ModelID)
+	assigned := !o.Joined && level >= levelAssigned && decision.Time(o.At) >= x.CreatedAt && x.customers.Has(a.Hash)
+	byCustomer := o.ModelID == "" || (o.Unassigned || assigned) && x.Uses(o.ModelID)
 	switch {
 	case byCustomer && !x.customers.Has(a.Hash):
 		return -1

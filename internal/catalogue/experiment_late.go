@@ -31,7 +31,7 @@ func (u Unjoined) CountLate(c *Catalogue, tenantID string, windowOf func(modelID
 	}
 	modelID = t.decider(u.Outcome)
 	for _, x := range t.active {
-		i, hash := x.placeOf(u.Outcome)
+		i, hash := x.placeOf(u.Outcome, c.settings.Level)
 		if i < 0 {
 			continue
 		}

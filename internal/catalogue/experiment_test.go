@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -233,4 +234,41 @@ func TestSilenceIsASample(t *testing.T) {
 	if v := r.Variants[1]; v.ModelID != "m1" || v.Samples != 3 || v.Positives != 1 {
 		t.Errorf("got %+v, want 3 samples, 1 positive", v)
 	}
+}
+
+// All customers also get direct scores of the champion, and accept them.
+func TestOutcomesThatNameAModelCountByAssignment(t *testing.T) {
+	const customers, created = 400, 5000
+	f := func(name string, level uint8, met bool, at int64, even bool) {
+		t.Helper()
+		c, d := experimental(t), experiment.Between("m0", "m1")
+		c.settings.Level = level
+		d.Key, d.Name, d.Status = "e", "e", experiment.StatusActive
+		if _, err := c.CreateExperiment("t", "x", &d, 1000, created); err != nil {
+			t.Fatal(err)
+		}
+		want := map[string]uint64{}
+		for i := range customers {
+			o := decision.Outcome{CustomerID: strconv.Itoa(i), ModelID: "m0", At: at, Class: decision.Positive}
+			plan := c.tenants["t"].experiments["x"].plan
+			a := plan.Assign(o.CustomerID, at)
+			if met {
+				c.AssignCustomers("t", "x", 1, []uint64{a.Hash}, created)
+			}
+			if c.CountOutcome("t", &o, 0, 2*created); even {
+				o.ModelID = plan.Variants[a.Index].ModelID
+			}
+			want[o.ModelID]++
+		}
+		_, r := winnerOf(t, c)
+		for _, v := range r.Variants {
+			if v.Samples != want[v.ModelID] {
+				t.Errorf("%s: %s has %d samples, want %d", name, v.Variant, v.Samples, want[v.ModelID])
+			}
+		}
+	}
+	f("its customers", 13, true, created, true)
+	f("not met", 13, false, created, false)
+	f("of the earlier system", 13, true, created-1, false)
+	f("older log", 12, true, created, false)
 }

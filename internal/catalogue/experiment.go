@@ -476,11 +476,12 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 			continue
 		}
 		if i, hash := x.placeOf(o, c.settings.Level); i >= 0 && decided/1000 >= x.from/1000 && x.recount.counts(hash, decided, known, window) { // ids of decisions have their second
+			tally := x.tallyOf(i, o, c.settings.Level)
 			if labels {
-				x.tallies[i].Add(hash, o.Class == decision.Positive, int64(decided), int64(window), int64(now))
+				tally.Add(hash, o.Class == decision.Positive, int64(decided), int64(window), int64(now))
 			}
 			if earns {
-				x.tallies[i].AddValue(hash, o.ConversionValue, int64(decided), int64(window), int64(now))
+				tally.AddValue(hash, o.ConversionValue, int64(decided), int64(window), int64(now))
 			}
 		}
 	}
@@ -493,12 +494,14 @@ func Labels(o *decision.Outcome) bool {
 
 // EachTrial calls f with each active experiment that an outcome belongs to and its variant.
 func (c *Catalogue) EachTrial(tenantID string, o *decision.Outcome, f func(experimentID, variant string)) {
-	t := c.tenants[tenantID]
-	if t == nil {
-		return
+	if t := c.tenants[tenantID]; t != nil {
+		eachTrial(t.active, o, c.settings.Level, f)
 	}
-	for _, x := range t.active {
-		if i, _ := x.placeOf(o, c.settings.Level); i >= 0 {
+}
+
+func eachTrial(all []*experimentRecord, o *decision.Outcome, level uint8, f func(experimentID, variant string)) {
+	for _, x := range all {
+		if i, _ := x.placeOf(o, level); i >= 0 {
 			f(x.ID, x.tallies[i].variant)
 		}
 	}
@@ -725,8 +728,10 @@ func (t *tenant) listActive() {
 			t.active = append(t.active, x)
 		}
 	}
-	slices.SortFunc(t.active, func(a, b *experimentRecord) int { return cmp.Compare(a.sequence, b.sequence) })
+	slices.SortFunc(t.active, bySequence)
 }
+
+func bySequence(a, b *experimentRecord) int { return cmp.Compare(a.sequence, b.sequence) }
 
 // ActiveExperiment is what scoring needs of an active experiment. It is
 // immutable.

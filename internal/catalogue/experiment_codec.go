@@ -36,9 +36,10 @@ type experimentDocument struct {
 	Variants   []string      `json:"variants"` // of the tallies
 	Unkept     uint64        `json:"unkept,omitempty"`
 	From       decision.Time `json:"from,omitempty"`
-	Open       []byte        `json:"open,omitempty"`   // of the tallies: outcomes that wait
-	Values     []byte        `json:"values,omitempty"` // of the tallies, if one has conversion values
-	Late       []byte        `json:"late,omitempty"`   // of the tallies, if one has late answers
+	Open       []byte        `json:"open,omitempty"`    // of the tallies: outcomes that wait
+	Values     []byte        `json:"values,omitempty"`  // of the tallies, if one has conversion values
+	Late       []byte        `json:"late,omitempty"`    // of the tallies, if one has late answers
+	Imports    []byte        `json:"imports,omitempty"` // of the tallies, if they count some apart
 	ClientIDs  bool          `json:"clientIds,omitempty"`
 
 	RecountedAt decision.Time `json:"recountedAt,omitempty"`
@@ -72,8 +73,8 @@ func (x *experimentRecord) capture() capturedExperiment {
 		TenantID: x.tenantID, Experiment: x.Experiment, Sequence: x.sequence, Revision: x.revision, Crowned: x.crowned,
 		Keys: x.keys, Earlier: x.earlier, Unkept: x.overflow, From: x.from, ClientIDs: x.clientIDs,
 	}
-	var tallies, values, late []byte
-	valued, anyLate := false, false
+	var tallies, values, late, imports []byte
+	valued, anyLate, imported := false, false, false
 	for _, t := range x.tallies {
 		d.Variants, tallies, d.Open = append(d.Variants, t.variant), t.Append(tallies), t.AppendOpen(d.Open)
 		var has bool
@@ -81,6 +82,10 @@ func (x *experimentRecord) capture() capturedExperiment {
 		valued = valued || has
 		late, has = t.AppendLate(late)
 		anyLate = anyLate || has
+		imports, imported = t.AppendImports(imports) // all have the same
+	}
+	if imported {
+		d.Imports = imports
 	}
 	if anyLate {
 		d.Late = late
@@ -165,7 +170,8 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 	for _, variant := range d.Variants {
 		tallies = append(tallies, tally{variant, experiment.ReadTally(r)})
 	}
-	if err := cmp.Or(readEach(tallies, d.Open, tally.ReadOpen), readEach(tallies, d.Values, tally.ReadValues), readEach(tallies, d.Late, tally.ReadLate)); err != nil {
+	if err := cmp.Or(readEach(tallies, d.Open, tally.ReadOpen), readEach(tallies, d.Values, tally.ReadValues), readEach(tallies, d.Late, tally.ReadLate),
+		readEach(tallies, d.Imports, tally.ReadImports)); err != nil {
 		return fmt.Errorf("experiment %q: %w", d.Experiment.ID, err)
 	}
 	keeps, customers := experiment.ReadKeeps(r), experiment.ReadCustomers(r)

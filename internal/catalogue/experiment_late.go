@@ -44,7 +44,7 @@ func (u Unjoined) CountLate(c *Catalogue, tenantID string, windowOf func(modelID
 		decided, late := u.decided(window, x.forgot(u.Outcome))
 		if late && decided/1000 >= x.from/1000 && x.recount.counts(hash, decided, u.Lost(), window) {
 			l.Silent = silence
-			x.tallies[i].AddLate(hash, l)
+			x.tallyOf(i, u.Outcome, c.settings.Level).AddLate(hash, l)
 		}
 	}
 	if t.models[modelID] == nil || !l.Label || !l.Positive {

@@ -112,3 +112,43 @@ func TestAPurchaseAfterAClickHasItsValue(t *testing.T) {
 		t.Errorf("got %d samples with %+v, want one with 30", v.Samples, v.Value)
 	}
 }
+
+// An import counts like other outcomes, also in a snapshot and at a pause. Only the latest can be undone.
+func TestImportsOfAnExperiment(t *testing.T) {
+	const imports = experiment.MaxImports + 2
+	results := func(level uint8, named bool, outcomes int, undone ...string) experiment.Results {
+		c := valued(t, level)
+		for i := range outcomes {
+			o := decision.Outcome{CustomerID: strconv.Itoa(i), ModelID: "m" + strconv.Itoa(i%2), At: 1000, Class: decision.Positive, ConversionValue: 3, HasValue: true}
+			if named {
+				o.ImportID = strconv.Itoa(i)
+			}
+			c.CountOutcome("t", &o, valueWindow, 1000)
+			o.At = 10 * valueWindow // is open at the pause
+			c.CountOutcome("t", &o, valueWindow, 1000)
+			o.DecisionID, o.Earlier = "own", []decision.OutcomeKind{{Type: decision.NoResponse, Class: decision.Neutral}}
+			Unjoined{&o, 2 * valueWindow, valueEnd}.CountLate(c, "t", func(string) (decision.Time, bool) { return valueWindow, true })
+		}
+		if level < levelImports && c.CaptureExperiments()[0].doc.Imports != nil {
+			t.Errorf("level %d: got imports in the snapshot, want none", level)
+		}
+		c = reopened(t, c)
+		if _, err := c.UpdateExperiment("t", "x", json.RawMessage(`{"status":"paused"}`), 10*valueWindow); err != nil {
+			t.Fatal(err)
+		}
+		for _, id := range undone {
+			FindImport(c, "t", id).Undo()
+		}
+		_, r := winnerOf(t, c)
+		return r
+	}
+	f := func(name string, got experiment.Results, outcomes int) {
+		t.Helper()
+		if want := results(levelImports, false, outcomes); !reflect.DeepEqual(got, want) || got.Variants[0].Late == nil {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
+		}
+	}
+	f("none undone", results(levelImports, true, imports), imports)
+	f("the oldest and the latest", results(levelImports, true, imports, "1", strconv.Itoa(imports-1)), imports-1)
+	f("older log", results(levelImports-1, true, 2, "1"), 2)
+}

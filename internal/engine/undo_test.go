@@ -2,7 +2,9 @@ package engine
 
 import (
 	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/command"
@@ -12,6 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/offers"
+	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
 func imported(importID string, all ...machine.OutcomeInput) []machine.OutcomeInput {
@@ -192,4 +195,41 @@ func TestAnImportIsRepeatableWhileItsKeysLast(t *testing.T) {
 	check("undone", "none")
 	n.record(imported("july", mixed(50)...)...)
 	check("sent again", "true")
+}
+
+// A wrong file answers decisions of an experiment, some of them after their silence has counted.
+func TestUndoTakesAnImportOutOfAnExperiment(t *testing.T) {
+	n := fresh(t, quick)
+	a, b := n.windowed("a", decision.ContextualBandit, "f", "1h"), n.windowed("b", decision.ContextualBandit, "f", "1h")
+	x := n.experiment(definition("e", "active", a.ID, 50, b.ID, 50))
+	var yeses []machine.OutcomeInput
+	for i := range 100 {
+		id := strings.Clone(n.answer(scoring.Request{Family: "f", CustomerID: fmt.Sprint("c", i), Offers: []scoring.Offer{travel}}).DecisionID)
+		yeses = append(yeses, machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, Type: "accept", ConversionValue: 5, HasValue: true}})
+	}
+	n.record(imported("wrong", yeses[:35]...)...)
+	n.Outcomes.CountSilence(n.ctx, now()+oneHour/2)
+	n.record(imported("wrong too", yeses[35:70]...)...)
+	n.record(imported("right", yeses[90:]...)...)
+	n.snapshot()
+	n = n.restart(t)
+	for _, name := range []string{"wrong", "wrong too"} {
+		if _, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
+	var whole, days [2]uint64
+	value := 0.0
+	for _, v := range n.resultsAt(x.ID, now()+3*oneHour).Variants {
+		whole[0], whole[1], value = whole[0]+v.Positives, whole[1]+v.Samples, value+v.Value.Mean*float64(v.Samples)
+	}
+	for _, d := range n.Experiments.ResultsByDay(n.tenant, x.ID) {
+		for _, v := range d.Variants {
+			days[0], days[1] = days[0]+uint64(v.Positives), days[1]+uint64(v.Samples)
+		}
+	}
+	if want := [2]uint64{10, 100}; whole != want || days != want || math.Abs(value-50) > 1e-9 {
+		t.Errorf("got the yeses and samples %v, by day %v, and the value %v, want %v and 50", whole, days, value, want)
+	}
 }

@@ -25,6 +25,7 @@ type Tally struct {
 	counted groups
 	open    []openOutcomes // those that wait, by time
 	late    lateOutcomes
+	imports []imported // oldest first; they are in none of the above
 	// The binary forms of counted and late, nil when it was changed since.
 	encoded, encodedValues, encodedLate []byte
 }
@@ -76,15 +77,20 @@ func (t *Tally) groupsOf(decided, window, now int64) *groups {
 	if window > 0 {
 		step := max(window/openSteps, 1000)
 		if until := ((decided+window)/step + 2) * step; until > now {
-			i, found := slices.BinarySearchFunc(t.open, until, func(o openOutcomes, until int64) int { return int(o.until - until) })
-			if !found {
-				t.open = slices.Insert(t.open, i, openOutcomes{until: until})
-			}
-			return &t.open[i].groups
+			return t.waiting(until)
 		}
 	}
 	t.encoded, t.encodedValues = nil, nil
 	return &t.counted
+}
+
+// waiting returns the groups that wait until a time.
+func (t *Tally) waiting(until int64) *groups {
+	i, found := slices.BinarySearchFunc(t.open, until, func(o openOutcomes, until int64) int { return int(o.until - until) })
+	if !found {
+		t.open = slices.Insert(t.open, i, openOutcomes{until: until})
+	}
+	return &t.open[i].groups
 }
 
 // mature counts what waited until now.
@@ -105,6 +111,9 @@ func (t *Tally) Drop(now int64) (dropped bool) {
 	defer t.mu.Unlock()
 	t.mature(now)
 	dropped, t.open = len(t.open) > 0, nil
+	for _, part := range t.imports {
+		dropped = part.Drop(now) || dropped
+	}
 	return dropped
 }
 
@@ -141,14 +150,16 @@ func (g *groups) merge(other *groups) {
 // Counts returns what counts at the time now, of variants that are to be compared.
 func Counts(now int64, tallies ...*Tally) []Count {
 	all, open := make([]groups, len(tallies)), make([]uint64, len(tallies))
+	whole := make([]*Tally, len(tallies))
 	for i, t := range tallies {
-		all[i], open[i] = t.at(now)
+		whole[i] = t.whole()
+		all[i], open[i] = whole[i].at(now)
 	}
 	counts := countsOf(all)
 	for i := range counts {
 		counts[i].Open = open[i]
 	}
-	countLate(counts, all, tallies)
+	countLate(counts, all, whole)
 	return counts
 }
 

@@ -53,7 +53,7 @@ func (m *Machine) uncount(ctx *entryContext, t *tenantRuntime, o *decision.Outco
 	if answers {
 		m.Offers.Undo(t.ID, &silence, false, m.Catalogue.Settings().Level)
 		m.Catalogue.EachTrial(t.ID, &silence, func(experimentID, variant string) {
-			m.Trials.Unanswer(t.ID, experimentID, variant, decision.Time(silence.At))
+			m.Trials.Unanswer(t.ID, experimentID, variant, false, decision.Time(silence.At))
 		})
 	}
 	mr, level := t.models[o.ModelID], m.Catalogue.Settings().Level

@@ -38,6 +38,7 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 		_, impression, _ := m.Catalogue.ResolveOutcome(tenant, outcomeType)
 		return impression
 	}
+	counted := catalogue.FindImport(m.Catalogue, tenant, c.ImportID)
 	more := ctx.batch.UndoImport(t.Ordinal, c.ImportID, level >= command.LevelUndo, impression, func(o *decision.Outcome, recorded int64) {
 		done.Outcomes++
 		m.forgetKey(ctx, t, o)
@@ -45,6 +46,14 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 		if o.Counted != nil && catalogue.Labels(o) && level >= command.LevelUndo { // it took the silence back
 			silence := o.Silence()
 			m.Offers.Record(t.ID, &silence, false, ctx.at, level)
+		}
+		if catalogue.Labels(o) {
+			counted.EachTrial(o, func(experimentID, variant string) {
+				m.Trials.Unanswer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At))
+				if o.Counted != nil {
+					m.Trials.Answer(t.ID, experimentID, variant, false, decision.Time(o.Counted.At), ctx.at)
+				}
+			})
 		}
 		if m.Labels.Remove(t.Ordinal, o) && level >= command.LevelUndo && !m.reopen(ctx, t, o) {
 			done.DecisionsLost++
@@ -72,6 +81,7 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 	if done.Complete = !more; !done.Complete {
 		return done, nil
 	}
+	counted.Undo()
 	m.noteErasure(ctx, erasure.Import, tenant, c.ImportID)
 	if m.local.Decisions != nil {
 		m.local.Decisions.UndoImport(tenant, c.ImportID, decision.InteractionID{Index: ctx.index})

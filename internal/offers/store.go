@@ -162,16 +162,20 @@ func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, no
 
 // Answer counts one answer to a variant of a trial, in a store of trials.
 func (s *Store) Answer(tenantID, trial, variant string, positive bool, at, now decision.Time) {
-	c := Counts{Responses: 1}
-	if positive {
-		c.Positives = 1
-	}
-	s.count(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), entry{Counts: c, group: noGroup}, now)
+	s.count(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), answerOf(positive), now)
 }
 
-// Unanswer takes back that an answer that was not positive counted.
-func (s *Store) Unanswer(tenantID, trial, variant string, at decision.Time) {
-	s.uncount(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), entry{Counts: Counts{Responses: 1}, group: noGroup})
+// Unanswer takes back that an answer counted.
+func (s *Store) Unanswer(tenantID, trial, variant string, positive bool, at decision.Time) {
+	s.uncount(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), answerOf(positive))
+}
+
+func answerOf(positive bool) entry {
+	e := entry{Counts: Counts{Responses: 1}, group: noGroup}
+	if positive {
+		e.Positives = 1
+	}
+	return e
 }
 
 func (s *Store) count(tenantID string, at place, date decision.Date, e entry, now decision.Time) {

@@ -112,7 +112,7 @@ func TestDriftIsAgainstTheRestoredTraining(t *testing.T) {
 	}
 }
 
-func TestATrainingWarnsOfBlendWithSilence(t *testing.T) {
+func TestATrainingWarnsOfLateSilence(t *testing.T) {
 	n := fresh(t)
 	n.record(mixed(300)...)
 	f := func(key string, kind decision.ModelType, adaptive, silence string, want bool) {
@@ -123,7 +123,7 @@ func TestATrainingWarnsOfBlendWithSilence(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if metrics := string(mr.Record().Metrics); strings.Contains(metrics, "blend") != want {
+		if metrics := string(mr.Record().Metrics); strings.Contains(metrics, "silence only after") != want {
 			t.Errorf("%s, %s, silence %s: metrics %s, want a warning: %v", kind, adaptive, silence, metrics, want)
 		}
 	}
@@ -132,5 +132,5 @@ func TestATrainingWarnsOfBlendWithSilence(t *testing.T) {
 	f("a", decision.LogisticRegression, "blend", "negative", true)
 	f("b", decision.LogisticRegression, "blend", "ignore", false)
 	f("c", decision.LogisticRegression, "off", "negative", false)
-	f("d", decision.OnlineLearner, "blend", "negative", false) // blend leaves its scores alone
+	f("d", decision.OnlineLearner, "blend", "negative", true)
 }

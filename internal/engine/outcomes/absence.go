@@ -60,7 +60,7 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 			if a.reported(node.id, p) || s.Leads() && s.reportLoss(ctx, node.id, p.seen-loss.Lag/2, now) {
 				delete(a.nodes, node)
 			}
-		case p.reported != nil && away >= minAbsence && away <= maxAbsence && s.Leads() && s.hasLevel(loss.LevelAbsence):
+		case p.reported != nil && away >= minAbsence && away <= maxAbsence && s.Leads() && s.Level() >= loss.LevelAbsence:
 			a.report(ctx, node.id, p, away)
 		}
 	}

@@ -229,13 +229,13 @@ func (s *Outcomes) askDecisions(ctx context.Context, t catalogue.Tenant, member 
 		questions[i] = q.Question
 	}
 	question := pending.AppendQuestions([]byte{AskDecisions}, t.Ordinal, t.ID, questions)
-	if s.hasLevel(pending.LevelHints) {
+	if s.Level() >= pending.LevelHints {
 		question = pending.AppendHints(question, questions)
 	}
-	if s.hasLevel(pending.LevelKeys) {
+	if s.Level() >= pending.LevelKeys {
 		question = pending.AppendKeys(question, questions)
 	}
-	if s.hasLevel(command.LevelSeen) {
+	if s.Level() >= command.LevelSeen {
 		question = pending.AskSeen(question)
 	}
 	reply, err := s.Node.AskMember(ctx, member, question)

@@ -81,7 +81,7 @@ func (s *Outcomes) reportLoss(ctx context.Context, node string, through, started
 	if !s.Machine.Directory.SilentFamilies().Any() {
 		return true
 	}
-	if !s.hasLevel(loss.Level) {
+	if s.Level() < loss.Level {
 		return false
 	}
 	lost := loss.Loss{Node: decision.NodeNumber(node), Through: through, Started: started}

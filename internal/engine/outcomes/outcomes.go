@@ -25,20 +25,9 @@ type Outcomes struct {
 	decisions   *decisionlog.Log
 	marks       marks
 	start       start
-	level       atomic.Uint32 // the log has at least this one
 }
 
 // New returns what records outcomes on a node.
 func New(on *core.Core, models *registry.Registry, tests *experiments.Experiments, remembered *pending.Store, progress *pending.Progress, decisions *decisionlog.Log) *Outcomes {
 	return &Outcomes{Core: on, registry: models, experiments: tests, pending: remembered, progress: progress, decisions: decisions}
-}
-
-// hasLevel reports whether the log has reached a level. Once it has, this takes no lock.
-func (s *Outcomes) hasLevel(level uint32) bool {
-	if s.level.Load() < level {
-		s.Machine.RLock()
-		defer s.Machine.RUnlock()
-		s.level.Store(uint32(s.Machine.Catalogue.Settings().Level))
-	}
-	return s.level.Load() >= level
 }

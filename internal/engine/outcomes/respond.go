@@ -118,13 +118,13 @@ func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
 		o := &outcomes[i]
 		timed, unassigned, seen = timed || o.Decided != 0, unassigned || o.Unassigned, seen || o.Seen.Known
 	}
-	if timed = timed && s.hasLevel(command.LevelDecided); timed {
+	if timed = timed && s.Level() >= command.LevelDecided; timed {
 		level = command.LevelDecided
 	}
-	if unassigned = unassigned && len(s.Machine.Directory.Experiments()) > 0 && s.hasLevel(command.LevelUnassigned); unassigned {
+	if unassigned = unassigned && len(s.Machine.Directory.Experiments()) > 0 && s.Level() >= command.LevelUnassigned; unassigned {
 		level = command.LevelUnassigned
 	}
-	if seen = seen && s.hasLevel(command.LevelSeen); seen {
+	if seen = seen && s.Level() >= command.LevelSeen; seen {
 		level = command.LevelSeen
 	}
 	for i := range outcomes {

@@ -22,6 +22,7 @@ func (n *Node) watchLeadership() {
 		case leads := <-n.raft.LeaderCh():
 			n.log.Info().Bool("leader", leads).Uint64("term", n.raft.CurrentTerm()).Msg("leadership changed")
 			if !leads {
+				n.leadsSince.Store(0)
 				continue
 			}
 			n.leadsSince.Store(time.Now().UnixMilli())

@@ -106,6 +106,7 @@ func (n *Node) introduceJoiner(ctx context.Context, p Peer) error {
 		return &decision.Error{Kind: decision.KindUnavailable, Op: "cluster.Join", Err: err,
 			Msg: fmt.Sprintf("node %s cannot be reached at %s; start it, or correct its address", p.ID, p.Address)}
 	}
+	n.net.Heard(raft.ServerID(p.ID)) // removeLostReplicas may look before its first heartbeat
 	if e := n.fsm.Roster().Get(p.ID); e.Incarnation == conn.Peer.Incarnation && e.Incarnation.Known() {
 		return nil
 	}
@@ -442,8 +443,8 @@ func (n *Node) checkMembership(ctx context.Context) {
 // removeLostReplicas has the leader remove members without a vote that have been down for long,
 // such as replicas that were started for a busy day.
 func (n *Node) removeLostReplicas(ctx context.Context) {
-	patience := n.cfg.NonvoterPatience
-	if patience == 0 || !n.IsLeader() || time.Since(time.UnixMilli(n.leadsSince.Load())) < patience {
+	patience, since := n.cfg.NonvoterPatience, n.leadsSince.Load()
+	if patience == 0 || since == 0 || !n.IsLeader() || time.Since(time.UnixMilli(since)) < patience {
 		return
 	}
 	for _, s := range n.raft.GetConfiguration().Configuration().Servers {

@@ -315,6 +315,29 @@ func TestNonvotersAreLetGo(t *testing.T) {
 	}
 }
 
+// A node that joins has answered no heartbeat yet. It is not down, however long the leader has led.
+func TestAJoiningNodeIsNotLetGo(t *testing.T) {
+	t.Parallel()
+	var n1 *Node
+	stays := make(chan bool, 1)
+	cfg := testConfig(t)
+	cfg.Listen, cfg.HeartbeatTimeout, cfg.NonvoterPatience = freeAddress(t), 200*time.Millisecond, time.Hour
+	cfg.Joined = func(p Peer) {
+		n1.leadsSince.Store(time.Now().Add(-2 * time.Hour).UnixMilli())
+		n1.removeLostReplicas(t.Context())
+		stays <- n1.knows(p.ID)
+	}
+	n1 = open(t, cfg, &counter{})
+	ready(t, n1)
+	next := testConfig(t)
+	next.NodeID, next.Listen, next.Join = "n2", freeAddress(t), []string{cfg.Listen}
+	open(t, next, &counter{})
+	eventually(t, "n2 added", func() bool { return len(stays) > 0 })
+	if !<-stays {
+		t.Error("n2 was removed as soon as it was added")
+	}
+}
+
 // A flag that is forgotten must not change the quorum. The operator gives the vote.
 func TestAReplicaStaysOneWithoutItsFlag(t *testing.T) {
 	t.Parallel()

@@ -74,7 +74,7 @@ type RaftTransport struct {
 	mu      sync.Mutex
 	reached map[raft.ServerID]chan struct{} // closed at the next heartbeat's success
 	rejects map[raft.ServerID]time.Duration // the last wait after a refusal
-	heard   map[raft.ServerID]time.Time     // the last answer to a heartbeat
+	heard   map[raft.ServerID]time.Time     // see LastHeard
 
 	beating sync.RWMutex // locked for reading while a heartbeat is handled
 	stop    chan struct{}
@@ -253,7 +253,14 @@ func (t *RaftTransport) accepted(id raft.ServerID) {
 	delete(t.rejects, id)
 }
 
-// LastHeard is when a peer answered a heartbeat last; zero: never.
+// Heard notes that a peer has answered something else than a heartbeat.
+func (t *RaftTransport) Heard(id raft.ServerID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.heard[id] = time.Now()
+}
+
+// LastHeard is when a peer answered last; zero: never.
 func (t *RaftTransport) LastHeard(id raft.ServerID) time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 )
 
@@ -62,8 +63,9 @@ func InspectStream(r io.Reader) (*Manifest, error) {
 }
 
 // VerifyStream reads a whole stream, such as a backup's, and checks every size and
-// checksum. It writes nothing, but the files that copies names to their writers.
-func VerifyStream(r io.Reader, copies map[string]io.Writer) (*Manifest, error) {
+// checksum. It writes nothing. check, unless nil, may read each file as it passes; its error
+// counts if the file is as written.
+func VerifyStream(r io.Reader, check func(name string, content io.Reader) error) (*Manifest, error) {
 	head, m, err := readHead(r)
 	if err != nil {
 		return nil, err
@@ -73,18 +75,22 @@ func VerifyStream(r io.Reader, copies map[string]io.Writer) (*Manifest, error) {
 	}
 	for i := range m.Files {
 		f := &m.Files[i]
-		file := io.LimitReader(r, f.Size)
-		if w := copies[f.Name]; w != nil {
-			file = io.TeeReader(file, w)
+		rest, sum := &io.LimitedReader{R: r, N: f.Size}, crc32.New(castagnoli)
+		file := io.TeeReader(rest, sum)
+		var checked error
+		if check != nil {
+			checked = check(f.Name, file)
 		}
-		size, crc, err := checksum(file)
-		switch {
+		_, err := io.Copy(io.Discard, file)
+		switch size, crc := f.Size-rest.N, sum.Sum32(); {
 		case err != nil:
 			return nil, fmt.Errorf("read %s: %w", f.Name, err)
 		case size != f.Size:
 			return nil, corrupt("ends in file %s, after %d of %d bytes", f.Name, size, f.Size)
 		case crc != f.CRC32C:
 			return nil, corrupt("file %s has checksum %08x, want %08x", f.Name, crc, f.CRC32C)
+		case checked != nil:
+			return nil, checked
 		}
 	}
 	end := make([]byte, len(streamEnd)+1)

@@ -16,6 +16,8 @@ type Writer struct {
 	st   *staging
 	open *section // not closed yet; nil: none
 	dirs []string
+
+	check func(name, path string) error // nil: none
 }
 
 // Create starts a snapshot of the state that m describes.
@@ -90,6 +92,12 @@ func (w *Writer) Dir(name string) (string, error) {
 	return filepath.Join(w.st.tmp, name), nil
 }
 
+// Check has Commit call check for each file of a directory, with its name in the manifest; an
+// error fails the commit. A linked file may have been damaged long before, and only its owner
+// can tell. The call follows the file's checksum: so the file is in the system's cache, and no
+// damage gets in between the two.
+func (w *Writer) Check(check func(name, path string) error) { w.check = check }
+
 // Commit makes the snapshot durable and visible, and removes the ones beyond
 // those to retain. After an error that wraps ErrSync the caller should stop.
 func (w *Writer) Commit() error {
@@ -163,12 +171,16 @@ func (w *Writer) sealFile(name string) (err error) {
 	if len(w.st.meta.Files) >= maxFiles {
 		return fmt.Errorf("more than %d files", maxFiles)
 	}
-	f, err := w.st.store.fs.Open(filepath.Join(w.st.tmp, name))
+	at := filepath.Join(w.st.tmp, name)
+	f, err := w.st.store.fs.Open(at)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	size, crc, err := checksum(f)
+	if err == nil && w.check != nil {
+		err = w.check(name, at)
+	}
 	if err != nil {
 		return err
 	}

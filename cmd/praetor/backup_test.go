@@ -2,11 +2,13 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -41,6 +43,13 @@ func backupWith(t *testing.T, sections map[string]string) []byte {
 	}
 	sections["registry"], sections["models"] = string(registry), "\x02\x00"
 	for name, form := range sections {
+		if dir, file := path.Split(name); dir != "" {
+			at, err := w.Dir(path.Clean(dir))
+			if err = errors.Join(err, os.Mkdir(at, 0o700), os.WriteFile(filepath.Join(at, file), []byte(form), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+			continue
+		}
 		section := w.Section(name)
 		if _, err := io.WriteString(section, form); err != nil {
 			t.Fatal(err)
@@ -205,6 +214,23 @@ func TestABackupOfAHigherLevel(t *testing.T) {
 			if wantOK := known || args[0] == "restore"; (code == exitOK) != wantOK || named == known {
 				t.Errorf("level %d, %s: got exit code %d, %s%s", level, args, code, &out, &errs)
 			}
+		}
+	}
+}
+
+// Older builds gave a file that was damaged already a checksum of its own. Such a backup may be
+// the last one, so it is restored, with a warning.
+func TestABackupOfADamagedHistory(t *testing.T) {
+	clearEnvironment(t)
+	file, data := filepath.Join(t.TempDir(), "b.backup"), t.TempDir()
+	noMembers := "\x02" + strings.Repeat("\x00", 9)
+	if err := os.WriteFile(file, backupWith(t, map[string]string{"cluster": noMembers, "history/000004.sst": "no table"}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, args := range []string{"verify " + file, "restore " + file + " --data " + data, "verify " + data} {
+		code, out, errs := command(t, "snapshot "+args)
+		if (code == exitOK) != strings.HasPrefix(args, "restore") || !strings.Contains(errs, "000004.sst is damaged") {
+			t.Errorf("%s: got exit code %d, %s%s", args, code, out, errs)
 		}
 	}
 }

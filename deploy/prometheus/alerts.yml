@@ -75,6 +75,13 @@ groups:
           summary: "The state of {{ $labels.instance }} differs from that of most nodes"
           runbook: docs/runbook.md#praetorreplicadiverged
 
+      - alert: PraetorHistoryDamaged
+        expr: praetor_history_damaged == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The history of {{ $labels.instance }} is damaged: it takes no snapshots or backups"
+          runbook: docs/runbook.md#praetorhistorydamaged
+
       - alert: PraetorReplicasDiffer
         expr: max by (job) (praetor_replica_no_majority) == 1
         labels: {severity: critical}

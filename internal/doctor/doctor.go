@@ -64,6 +64,7 @@ var symptoms = []symptom{
 	{"praetor_other_cluster", above(0), Ailment{"two-clusters", "a node has this one as a member of another cluster", "the node's log says which; find out which nodes have your data, and stop the others"}},
 	{"praetor_replica_diverged", above(0), Ailment{"praetorreplicadiverged", "the node's state differs from that of most nodes", "replace the node"}},
 	{"praetor_replica_no_majority", above(0), noMajority},
+	{"praetor_history_damaged", above(0), Ailment{"praetorhistorydamaged", "a file of the node's history is damaged, or its storage failed: it takes no snapshots or backups", "the node's log says which; read the runbook before you restart the node, as it may not start again"}},
 	{"praetor_disk_full", above(0), Ailment{"praetordiskfull", "the disk is full: no writes", "make room; the node goes on by itself"}},
 	{"praetor_disk_free_bytes", func(v float64, m client.NodeMetrics) bool { return v < 0.15*m["praetor_disk_bytes"] }, diskShort},
 	{"praetor_backup_failing", above(0), Ailment{"praetorbackupfails", "the last backup failed", "the node's log says why; it is tried again every minute"}},

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/rs/zerolog"
@@ -141,6 +142,48 @@ func TestDamagedBackupIsRefused(t *testing.T) {
 		refused("cut off", whole[:i])
 	}
 	refused("with something behind it", append(bytes.Clone(whole), 'x'))
+}
+
+// A file of the history that rots gets into no snapshot, so into no backup and to no follower.
+// The node says so and goes on.
+func TestADamagedHistoryIsNotBackedUp(t *testing.T) {
+	n := fresh(t)
+	n.record(mixed(300)...)
+	n.backup()
+	tables, _ := filepath.Glob(filepath.Join(n.dir, "history", "live-*", "*.sst"))
+	if len(tables) == 0 {
+		t.Fatal("the history has no tables")
+	}
+	flip := func() {
+		f, err := os.OpenFile(tables[0], os.O_RDWR, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var b [1]byte
+		_, read := f.ReadAt(b[:], 100)
+		_, written := f.WriteAt([]byte{b[0] ^ 4}, 100)
+		if err := errors.Join(read, written, f.Close()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	flip()
+	n.record(mixed(10)...)
+	if err := n.TakeSnapshot(n.ctx); err == nil || !strings.Contains(err.Error(), filepath.Base(tables[0])) {
+		t.Errorf("TakeSnapshot() = %v, want an error that names %s", err, tables[0])
+	}
+	if b, err := n.Backup(n.ctx); err == nil {
+		b.Close()
+		t.Error("Backup() succeeded")
+	}
+	n.record(mixed(10)...)
+	if !n.Stats().HistoryDamaged {
+		t.Error("the metrics do not show the damage")
+	}
+	flip()
+	n.backup()
+	if n.Stats().HistoryDamaged {
+		t.Error("the metrics show damage after a snapshot without any")
+	}
 }
 
 // known is what a client sees of a node's tenant: forms on disk change from

@@ -55,6 +55,7 @@ type Stats struct {
 	EvictedAnswers   uint64  `metric:"idempotency_answers_evicted_total" help:"Answers given up before their 24 hours."`
 	Erasures         int     `metric:"history_erasures" help:"Erased customers, undone imports and deleted tenants that may still be in the files of this node's history."`
 	HistoryBytes     uint64  `metric:"history_disk_bytes" help:"Size of the history on disk, in bytes."`
+	HistoryDamaged   bool    `metric:"history_damaged" help:"1 when a file of this node's history is damaged, or its storage failed: the node takes no snapshots or backups."`
 	AuditEntries     uint64  `metric:"audit_entries" help:"Entries stored of all audit logs. The same on every node."`
 	AuditDropped     uint64  `metric:"audit_entries_dropped_total" help:"Entries dropped by the bounds on audit logs, of the tenants there are. The same on every node."`
 	JobsRunning      int     `metric:"jobs_running" help:"Trainings queued or under way on this node."`
@@ -118,7 +119,7 @@ func (e *Engine) Stats() Stats {
 		ApplyLag: node.CommitIndex - min(node.CommitIndex, node.AppliedIndex), Serving: e.Serving() == nil, Leader: e.Node.IsLeader(),
 		MemoryFull: e.Memory.Full.Load(), DropWaits: e.dropWaits.Load(), MaxMemory: e.Memory.Limit, Faults: e.local.faults.n.Load(),
 		Interactions: h.Rows, DroppedRows: h.DroppedRows, Customers: h.Customers, CustomersOnDisk: h.OnDisk, CustomerReads: h.DiskReads, Summaries: h.Summaries,
-		EvictedSummaries: h.EvictedSummaries, HistoryBytes: h.DiskBytes, Erasures: h.Erasures, Lake: e.Lakes.Stats(),
+		EvictedSummaries: h.EvictedSummaries, HistoryBytes: h.DiskBytes, HistoryDamaged: h.Damaged, Erasures: h.Erasures, Lake: e.Lakes.Stats(),
 	}
 	for _, mr := range m.Directory.Models().All() {
 		s.Models++

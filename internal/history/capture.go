@@ -32,6 +32,8 @@ type Capture struct {
 	// copied waits until the customers on disk are copied to copy; nil: there are none.
 	copied func() error
 	copy   string
+
+	checked, damaged bool // see CheckFile
 }
 
 type tenantCapture struct {
@@ -87,6 +89,9 @@ func (c *Capture) Release() {
 		if c.copied != nil {
 			_ = c.copied() // Checkpoint returns its error
 			_ = c.store.opts.fs.RemoveAll(c.copy)
+		}
+		if c.checked {
+			c.image.damaged.Store(c.damaged)
 		}
 		c.image.sweep.unhold()
 		c.image.done()

@@ -248,6 +248,9 @@ func TestStorageFailureIsFinal(t *testing.T) {
 	if _, ok := summary(s, 1, "c1", "loan"); !ok {
 		t.Error("Summary() = nothing: scores must go on")
 	}
+	if st, err := s.Stats(); err != nil || !st.Damaged {
+		t.Errorf("Stats() = %+v, %v, want the failure shown", st, err)
+	}
 }
 
 // A disk that is full, or fills up at any write of the start, ends it with an error.

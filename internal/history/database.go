@@ -88,7 +88,7 @@ func linkCheckpoint(fs vfs.FS, checkpoint, dir string) error {
 			continue
 		}
 		bring := vfs.Copy
-		if strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".blob") {
+		if strings.HasSuffix(name, tableSuffix) || strings.HasSuffix(name, ".blob") {
 			bring = vfs.LinkOrCopy
 		}
 		if err := bring(fs, fs.PathJoin(checkpoint, name), fs.PathJoin(dir, name)); err != nil {

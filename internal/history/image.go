@@ -30,6 +30,7 @@ type image struct {
 	applied atomic.Uint64                      // index of the last committed entry
 	gone    totals                             // of tenants that were dropped
 	limits  atomic.Pointer[Limits]
+	damaged atomic.Bool // by the last check of a checkpoint
 
 	// The apply goroutine's alone.
 	clock     int64 // the latest time of an entry, Unix milliseconds

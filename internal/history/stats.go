@@ -19,6 +19,7 @@ type Stats struct {
 	PendingSweeps int    // dropped and still on disk
 	Erasures      int    // of customers, imports and tenants whose data may still be in the files
 	DiskBytes     uint64 // of the live database
+	Damaged       bool   // the last checkpoint had a damaged file, or the storage failed
 }
 
 // Stats returns the figures of the moment, over all tenants.
@@ -29,6 +30,7 @@ func (s *Store) Stats() (Stats, error) {
 	}
 	defer im.done()
 	st := Stats{PendingSweeps: im.sweep.pending(), Erasures: im.sweep.erasures(), DiskReads: im.disk.Reads(), DiskBytes: im.db.Metrics().DiskSpaceUsage() + im.disk.Bytes()}
+	st.Damaged = im.damaged.Load() || s.Err() != nil
 	im.addCounts(&st)
 	return st, nil
 }

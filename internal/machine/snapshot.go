@@ -76,6 +76,7 @@ func (c *machineCapture) Persist(w *snapshot.Writer) error {
 	if err != nil {
 		return err
 	}
+	w.Check(c.history.CheckFile)
 	return c.history.Checkpoint(dir)
 }
 

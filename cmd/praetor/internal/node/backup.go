@@ -14,6 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/cluster/datadir"
 	"github.com/praetor-engine/praetor/internal/app"
+	"github.com/praetor-engine/praetor/internal/history"
 	"github.com/praetor-engine/praetor/internal/objectstore"
 	"github.com/praetor-engine/praetor/internal/state"
 	"github.com/praetor-engine/praetor/snapshot"
@@ -46,12 +47,18 @@ func readBackup(ctx context.Context, location string, read func(io.Reader) (*sna
 }
 
 func verifyBackup(ctx context.Context, env *Environment, path string) error {
-	read, copies := map[string]*strings.Builder{}, map[string]io.Writer{}
+	read := map[string]*strings.Builder{}
 	for _, name := range append(state.ModelSections[:], datadir.LevelSection) {
 		read[name] = new(strings.Builder)
-		copies[name] = read[name]
 	}
-	m, err := readBackup(ctx, path, func(r io.Reader) (*snapshot.Manifest, error) { return snapshot.VerifyStream(r, copies) })
+	check := func(name string, content io.Reader) error {
+		if to := read[name]; to != nil {
+			_, err := io.Copy(to, content)
+			return err
+		}
+		return history.CheckContent(name, content)
+	}
+	m, err := readBackup(ctx, path, func(r io.Reader) (*snapshot.Manifest, error) { return snapshot.VerifyStream(r, check) })
 	if err != nil {
 		return err
 	}
@@ -88,9 +95,12 @@ func (c *Restore) Run(ctx context.Context, env *Environment) error {
 	}
 	fmt.Fprintf(env.Out, "%s: restored up to log index %d; start it with praetor serve --data %[1]s --node-id %[3]s %s\n", c.Data, m.Index, c.NodeID, how)
 	dirs, err := snapshot.Find(c.Data)
-	for _, dir := range dirs { // only a warning: the directory is good for a newer build
+	for _, dir := range dirs { // only warnings: the directory is good for a newer build, and the backup may be the last
 		if err := checkSnapshot(dir, checkLevel); err != nil {
 			fmt.Fprintf(env.Err, "warning: this build cannot start from %s: %v\n", c.Data, err)
+		}
+		if err := checkHistory(dir); err != nil {
+			fmt.Fprintf(env.Err, "warning: %v; a node may not start from it, and takes no snapshots: restore another backup if there is one\n", err)
 		}
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"text/tabwriter"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 	"github.com/praetor-engine/praetor/cluster/datadir"
 	logcommand "github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/history"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/objectstore"
 	"github.com/praetor-engine/praetor/internal/state"
@@ -88,10 +90,27 @@ func (c *Verify) Run(ctx context.Context, env *Environment) error {
 		if err := snapshot.Verify(dir); err != nil {
 			return err
 		}
+		if err := checkHistory(dir); err != nil {
+			return fmt.Errorf("%s: %w", dir, err)
+		}
 		if err := checkSnapshot(dir, checkState); err != nil {
 			return fmt.Errorf("%s: every file is as written, but %w", dir, err)
 		}
 		fmt.Fprintf(env.Out, "%s: every file is as written, every model can be loaded\n", dir)
+	}
+	return nil
+}
+
+// checkHistory finds the damage that a file had before an older build took it into a snapshot.
+func checkHistory(dir string) error {
+	m, err := snapshot.Inspect(dir)
+	if err != nil {
+		return err
+	}
+	for _, f := range m.Files {
+		if err := history.CheckFile(f.Name, filepath.Join(dir, f.Name)); err != nil {
+			return err
+		}
 	}
 	return nil
 }

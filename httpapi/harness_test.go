@@ -50,6 +50,10 @@ func (g *fakeGate) Authenticate(raw []byte) (core.Principal, bool) {
 	return core.Principal{TenantID: tenant, KeyID: name, Role: role}, ok
 }
 
+func (g *fakeGate) Holds(p *core.Principal) bool {
+	return p.TenantID != "revoked" || g.applied.Load() < 7
+}
+
 func (g *fakeGate) TenantExists(id string) bool {
 	return id == "t1" || id == "t2" || id == "late" && g.caught.Load()
 }

@@ -86,16 +86,28 @@ func (rq *request) run(ctx *fasthttp.RequestCtx) (panicked bool, err error) {
 	}
 	switch rt := rq.route; {
 	case rt.hasState != nil && rt.hasState(rq):
-		err = rq.inTurn(rq.server.stateTurns, rt.handle)
+		err = rq.inTurn(rq.server.stateTurns, (*request).handle)
 	case rt.takesTurns():
-		err = rq.inTurn(rq.server.turns, rt.handle)
+		err = rq.inTurn(rq.server.turns, (*request).handle)
 	default:
-		err = rt.handle(rq)
+		err = rq.handle()
 	}
 	if err != nil {
 		return false, err
 	}
 	return false, rq.reserve(len(rq.out))
+}
+
+// handle calls the route's handler if the key still permits the request. The client decides how
+// long its body takes, and the request may have waited for its turn.
+func (rq *request) handle() error {
+	if rq.principal.KeyID != "" && !rq.server.gate.Holds(&rq.principal) {
+		return errBadKey
+	}
+	if err := rq.checkScope(); err != nil { // the model may be in another family now
+		return err
+	}
+	return rq.route.handle(rq)
 }
 
 // logged names the request in a line of the log.

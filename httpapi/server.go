@@ -28,6 +28,7 @@ const serverName = "praetor"
 // gate is what the server itself, apart from the handlers, asks of the engine.
 type gate interface {
 	Authenticate(raw []byte) (core.Principal, bool)
+	Holds(p *core.Principal) bool
 	TenantExists(id string) bool
 	SandboxOf(id string) string
 	Ready() error       // it knows a leader, and all that was committed when it started

@@ -56,6 +56,7 @@ func (s *Settings) Keep(other *Settings) {
 
 // Principal is the owner of a key.
 type Principal struct {
+	Hash      KeyHash
 	TenantID  string
 	KeyID     string
 	KeyName   string
@@ -326,7 +327,7 @@ func (c *Catalogue) Principals() map[KeyHash]*Principal {
 		}
 		for _, k := range t.keys {
 			role, _ := decision.ParseRole(k.Role)
-			all[k.hash] = &Principal{TenantID: t.ID, KeyID: k.ID, KeyName: k.Name, Role: role, ExpiresAt: FirstEnd(k.ExpiresAt, t.ExpiresAt), Scope: k.KeyScope}
+			all[k.hash] = &Principal{Hash: k.hash, TenantID: t.ID, KeyID: k.ID, KeyName: k.Name, Role: role, ExpiresAt: FirstEnd(k.ExpiresAt, t.ExpiresAt), Scope: k.KeyScope}
 		}
 	}
 	return all

@@ -97,6 +97,10 @@ func TestScoringAllocatesNothing(t *testing.T) {
 		if got := testenv.Allocs(1000, func() { n.Access.Authenticate(key) }); got != 0 {
 			t.Errorf("Authenticate() of %s: %v allocations, want 0", what, got)
 		}
+		p, _ := n.Access.Authenticate(key)
+		if got := testenv.Allocs(1000, func() { n.Access.Holds(&p) }); got != 0 {
+			t.Errorf("Holds() of %s: %v allocations, want 0", what, got)
+		}
 	}
 	var a scoring.Answer
 	for name, id := range ids {

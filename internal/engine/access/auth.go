@@ -48,15 +48,19 @@ func (o operator) is(raw []byte) bool {
 func (s *Access) Authenticate(raw []byte) (p core.Principal, ok bool) {
 	d := &s.Machine.Directory
 	if found := d.Principal(raw); found != nil {
-		if found.ExpiresAt != 0 && decision.Time(s.Node.Now()) >= found.ExpiresAt {
+		if s.expired(found) {
 			return core.Principal{}, false
 		}
-		return core.Principal{TenantID: found.TenantID, KeyID: found.KeyID, KeyName: found.KeyName, Role: found.Role, Scope: found.Scope, ExpiresAt: found.ExpiresAt}, true
+		return core.Principal{TenantID: found.TenantID, KeyID: found.KeyID, KeyHash: found.Hash, KeyName: found.KeyName, Role: found.Role, Scope: found.Scope, ExpiresAt: found.ExpiresAt}, true
 	}
 	if s.operator.is(raw) {
 		return core.Principal{Role: decision.RoleOperator, KeyName: "operator"}, true
 	}
 	return core.Principal{}, false
+}
+
+func (s *Access) expired(k *catalogue.Principal) bool {
+	return k.ExpiresAt != 0 && decision.Time(s.Node.Now()) >= k.ExpiresAt
 }
 
 // Identity describes a principal and the node that it asks.
@@ -91,17 +95,12 @@ func newRawKey(prefix string, p *catalogue.Pepper, w *core.Write, id string) str
 }
 
 // Holds reports whether a principal that was authenticated before still is one: its
-// key was not revoked and has not expired, its tenant is there. It looks at every
-// key; it is for what goes on for minutes.
+// key was not revoked and has not expired, its tenant is there. It is one lookup, and
+// does not allocate.
 func (s *Access) Holds(p *core.Principal) bool {
 	if p.Role == decision.RoleOperator {
 		return p.TenantID == "" || s.TenantExists(p.TenantID)
 	}
-	now := decision.Time(s.Node.Now())
-	for _, k := range s.Machine.Directory.Principals() {
-		if k.KeyID == p.KeyID && k.TenantID == p.TenantID {
-			return k.ExpiresAt == 0 || now < k.ExpiresAt
-		}
-	}
-	return false
+	k := s.Machine.Directory.Principals()[p.KeyHash]
+	return k != nil && k.KeyID == p.KeyID && !s.expired(k)
 }

@@ -13,6 +13,7 @@ import (
 type Principal struct {
 	TenantID string // empty for the operator without a selected tenant
 	KeyID    string
+	KeyHash  catalogue.KeyHash // finds the key again
 	KeyName  string
 	Role     decision.Role
 	Scope    *catalogue.KeyScope // nil: everything that the role permits

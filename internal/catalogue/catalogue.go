@@ -308,6 +308,28 @@ func (t *Tenant) Orphaned(c *Catalogue) bool {
 	return of == nil || t.MadeBy != "" && of.keys[t.MadeBy] == nil
 }
 
+// KeyLives reports whether an API key is accepted at a time, as by Principals. It is looked for in
+// the tenant first, then in all: commands about sandboxes are not of their key's tenant.
+func KeyLives(c *Catalogue, tenantID, id string, at decision.Time) bool {
+	lives := func(t *tenant) bool {
+		k := t.keys[id]
+		if k == nil || t.Orphaned(c) {
+			return false
+		}
+		end := FirstEnd(k.ExpiresAt, t.ExpiresAt)
+		return end == 0 || at < end
+	}
+	if t := c.tenants[tenantID]; t != nil && lives(t) {
+		return true
+	}
+	for _, t := range c.tenants {
+		if lives(t) {
+			return true
+		}
+	}
+	return false
+}
+
 // parent returns the tenant that made a sandbox, nil if it was deleted. A tenant that is younger
 // than the sandbox only has the same id.
 func (c *Catalogue) parent(sandbox *Tenant) *tenant {

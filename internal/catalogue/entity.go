@@ -57,6 +57,10 @@ type Key struct {
 	*KeyScope               // nil: everything that the role permits
 }
 
+// KeyKind starts the id of every API key. The names that stand for one in the log, such as
+// "operator", do not start with it.
+const KeyKind = "key"
+
 // KeyScope is what a key is limited to: the models of some families, and some
 // optimizations. Its methods permit everything to a key without one.
 type KeyScope struct {

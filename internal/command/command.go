@@ -120,6 +120,9 @@ const LevelEvidence = 13
 // command that takes back the last outcome always completes it.
 const LevelUndo = 13
 
+// LevelLiveKeys is the level from which a command is refused if the API key that sent it has ended.
+const LevelLiveKeys = 13
+
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
 const LevelMoves = 13

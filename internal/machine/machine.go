@@ -211,6 +211,9 @@ func (m *Machine) applyCommand(ctx *entryContext, c string) any {
 	if h.Tenant != "" && h.KeyID != "" {
 		m.Shares.Wrote(h.Tenant)
 	}
+	if m.keyEnded(ctx, &h) {
+		return &reply{err: decision.Errorf(decision.KindUnauthorized, "the key has expired or was revoked; nothing was written")}
+	}
 	if h.Kind == command.KindRecord {
 		return m.applyRecord(ctx, &h, &r)
 	}

@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"strings"
+
 	"github.com/praetor-engine/praetor/internal/audit"
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
@@ -91,6 +93,17 @@ func applyRevokeKey(m *Machine, _ *entryContext, tenant string, c command.Revoke
 	}
 	m.refreshKeys()
 	return Nothing{}, nil
+}
+
+// keyEnded reports whether a command comes too late for its API key. The node that took the request
+// may lag behind, and the command may have waited: only the order of the log decides.
+func (m *Machine) keyEnded(ctx *entryContext, h *command.Header) bool {
+	switch h.Kind {
+	case command.KindInstallTraining, command.KindBeginOptimizationTraining, command.KindInstallOptimizationTraining, command.KindEndOptimizationTraining:
+		return false // a training that was accepted runs to its end
+	}
+	return strings.HasPrefix(h.KeyID, catalogue.KeyKind+"_") && m.Catalogue.Settings().Level >= command.LevelLiveKeys &&
+		!catalogue.KeyLives(m.Catalogue, h.Tenant, h.KeyID, ctx.at)
 }
 
 func applyCreateOutcomeType(m *Machine, _ *entryContext, tenant string, c command.PutOutcomeType) (catalogue.OutcomeType, error) {

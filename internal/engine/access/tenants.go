@@ -92,7 +92,7 @@ func (s *Access) CreateKey(ctx context.Context, w core.Write, name, role string,
 	if pepper == nil {
 		return NewKey{}, core.Receipt{}, decision.Errorf(decision.KindUnavailable, "the cluster has no settings yet")
 	}
-	k := catalogue.Key{ID: core.NewID("key"), Name: name, Role: role, ExpiresAt: catalogue.FirstEnd(expiresAt, w.Principal.ExpiresAt), KeyScope: scope}
+	k := catalogue.Key{ID: core.NewID(catalogue.KeyKind), Name: name, Role: role, ExpiresAt: catalogue.FirstEnd(expiresAt, w.Principal.ExpiresAt), KeyScope: scope}
 	prefix := ownPrefix(w.Principal.TenantID)
 	raw := newRawKey(prefix, pepper, &w, k.ID)
 	k.Prefix = raw[:len(prefix)+shownSecret]
@@ -126,7 +126,7 @@ func (s *Access) Bootstrap(ctx context.Context, tenant, raw string) (made bool, 
 		return false, decision.Errorf(decision.KindUnavailable, "the cluster has no settings yet")
 	}
 	w.Principal.TenantID = tenant
-	k := catalogue.Key{ID: core.NewID("key"), Name: "bootstrap", Role: decision.RoleAdmin.String(), Prefix: raw[:len(keyPrefix)+shownSecret]}
+	k := catalogue.Key{ID: core.NewID(catalogue.KeyKind), Name: "bootstrap", Role: decision.RoleAdmin.String(), Prefix: raw[:len(keyPrefix)+shownSecret]}
 	_, _, err = core.Do[catalogue.Key](ctx, s.Core, w.Header(command.KindCreateKey), command.CreateKey{Key: k, Hash: pepper.Hash([]byte(raw))})
 	return err == nil, err
 }

@@ -39,6 +39,7 @@ type request struct {
 	body           []byte
 	stream         bodyReader // the body, where the route streams it
 	idempotencyKey string
+	credential     string // the raw key, only with an idempotency key on a route that answers with a secret
 	strict         bool   // unknown fields are refused
 	ndjson         bool   // the body is NDJSON and unread
 	keyless        bool   // nobody's key, on a route that is open to that
@@ -119,7 +120,7 @@ func (rq *request) begin(s *Server, rt *route, ctx *fasthttp.RequestCtx, param s
 func (rq *request) release() {
 	rq.stream.free()
 	rq.unreserve()
-	rq.principal = core.Principal{}
+	rq.principal, rq.credential = core.Principal{}, ""
 	rq.span = nil
 	rq.ctx, rq.conn, rq.stream, rq.replyStream = nil, nil, bodyReader{}, nil
 	rq.idempotencyKey, rq.appliedIndex, rq.retryAfter, rq.extra, rq.replySize = "", 0, 0, "", 0
@@ -181,6 +182,9 @@ func (rq *request) readHeaders(h *fasthttp.RequestHeader) error {
 		return decision.Invalid("Idempotency-Key", "must be 1 to 255 visible ASCII characters, got %q", clip(string(key)))
 	}
 	rq.idempotencyKey = string(key)
+	if rq.route.secret {
+		rq.credential = string(credential(h))
+	}
 	return nil
 }
 
@@ -208,7 +212,7 @@ func (rq *request) tenant() string { return rq.principal.TenantID }
 // idempotency table may keep them.
 func (rq *request) write() core.Write {
 	w := core.Write{
-		Principal: rq.principal, RequestID: strings.Clone(rq.id), IdempotencyKey: rq.idempotencyKey,
+		Principal: rq.principal, RequestID: strings.Clone(rq.id), IdempotencyKey: rq.idempotencyKey, Credential: rq.credential,
 	}
 	if w.IdempotencyKey != "" {
 		sum := fnv.New64a()

@@ -41,16 +41,3 @@ func (p *Pepper) Hash(raw []byte) (sum KeyHash) {
 	p.pool.Put(h)
 	return sum
 }
-
-// Derive returns the secret of the raw key with an id, made by a request with an
-// idempotency key: the same request again must show the same key, which is
-// stored nowhere. The id is part of it because an idempotency key may be used
-// again once its answer is forgotten; it is another key then.
-func (p *Pepper) Derive(tenant, idempotencyKey, id string) []byte {
-	mac := hmac.New(sha256.New, p.secret)
-	for _, s := range []string{"api-key", tenant, idempotencyKey, id} {
-		_, _ = mac.Write([]byte(s))
-		_, _ = mac.Write([]byte{0})
-	}
-	return mac.Sum(nil)
-}

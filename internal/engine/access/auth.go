@@ -1,6 +1,7 @@
 package access
 
 import (
+	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 )
@@ -83,15 +85,37 @@ func (s *Access) Identity(p *core.Principal) (api.Identity, error) {
 	return me, nil
 }
 
-// newRawKey makes the raw key with an id: a prefix and 256 random bits, or those derived
-// from the request's idempotency key.
-func newRawKey(prefix string, p *catalogue.Pepper, w *core.Write, id string) string {
+// newRawKey makes the raw key with an id: a prefix and 256 bits. They are random, unless the request
+// has an idempotency key: then its repetition must show the same key, which is stored nowhere. The id
+// is part of it because an idempotency key may be used again once its answer is forgotten.
+func newRawKey(w *core.Write, id string) string {
 	secret := make([]byte, sha256.Size)
 	_, _ = rand.Read(secret) // never fails since Go 1.24
 	if w.IdempotencyKey != "" {
-		secret = p.Derive(w.Principal.TenantID, w.IdempotencyKey, id)
+		secret = derive(w, "api-key "+id)
 	}
-	return prefix + base64.RawURLEncoding.EncodeToString(secret)
+	return ownPrefix(w.Principal.TenantID) + base64.RawURLEncoding.EncodeToString(secret)
+}
+
+// keyHeader is the header of a command that leads to a new key. The log gets a hash in place of the
+// idempotency key, so that even the caller's key and the log together do not give the new key.
+//
+// Builds before level 13 store the idempotency key itself and derive another secret. Neither build
+// finds the other's answer, so a repetition there makes a second key and never shows a wrong one.
+func keyHeader(w *core.Write, kind command.Kind) *command.Header {
+	h := w.Header(kind)
+	if h.IdempotencyKey != "" {
+		h.IdempotencyKey = base64.RawURLEncoding.EncodeToString(derive(w, "idempotency-key"))
+	}
+	return h
+}
+
+// derive returns 256 bits for a purpose, from the two things that only the caller has: its raw key
+// and the idempotency key.
+func derive(w *core.Write, purpose string) []byte {
+	mac := hmac.New(sha256.New, []byte(w.Credential))
+	_, _ = mac.Write([]byte(purpose + "\x00" + w.IdempotencyKey))
+	return mac.Sum(nil)
 }
 
 // Holds reports whether a principal that was authenticated before still is one: its

@@ -34,7 +34,7 @@ func (s *Access) CreateSandbox(ctx context.Context, w core.Write) (Sandbox, core
 		sandbox.MadeBy = w.Principal.KeyID
 	}
 	s.Machine.RUnlock()
-	h := w.Header(command.KindCreateTenant)
+	h := keyHeader(&w, command.KindCreateTenant)
 	h.Tenant = ""
 	if h.IdempotencyKey != "" { // the keys of all tenants meet there
 		h.IdempotencyKey = "sandbox/" + of.ID + "/" + h.IdempotencyKey

@@ -93,15 +93,14 @@ func (s *Access) CreateKey(ctx context.Context, w core.Write, name, role string,
 		return NewKey{}, core.Receipt{}, decision.Errorf(decision.KindUnavailable, "the cluster has no settings yet")
 	}
 	k := catalogue.Key{ID: core.NewID(catalogue.KeyKind), Name: name, Role: role, ExpiresAt: catalogue.FirstEnd(expiresAt, w.Principal.ExpiresAt), KeyScope: scope}
-	prefix := ownPrefix(w.Principal.TenantID)
-	raw := newRawKey(prefix, pepper, &w, k.ID)
-	k.Prefix = raw[:len(prefix)+shownSecret]
-	made, receipt, err := core.Do[catalogue.Key](ctx, s.Core, w.Header(command.KindCreateKey), command.CreateKey{Key: k, Hash: pepper.Hash([]byte(raw))})
+	raw := newRawKey(&w, k.ID)
+	k.Prefix = raw[:len(ownPrefix(w.Principal.TenantID))+shownSecret]
+	made, receipt, err := core.Do[catalogue.Key](ctx, s.Core, keyHeader(&w, command.KindCreateKey), command.CreateKey{Key: k, Hash: pepper.Hash([]byte(raw))})
 	if err != nil {
 		return NewKey{}, receipt, err
 	}
-	if receipt.Replayed { // the key that the first request made, maybe by a build with other prefixes
-		raw = newRawKey(made.Prefix[:len(made.Prefix)-shownSecret], pepper, &w, made.ID)
+	if receipt.Replayed { // the key that the first request made
+		raw = newRawKey(&w, made.ID)
 	}
 	return NewKey{Key: made, Raw: raw}, receipt, nil
 }

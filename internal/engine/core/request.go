@@ -33,6 +33,8 @@ type Write struct {
 	RequestID      string
 	IdempotencyKey string // empty: none
 	Fingerprint    uint64 // hash of method, path and body, for the idempotency key
+	// Credential is the caller's raw key, only where the answer has a secret. It is never stored.
+	Credential string
 }
 
 // Receipt is the result of a write.

@@ -219,6 +219,15 @@ func BenchmarkScore(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+	b.Run("op=holds", func(b *testing.B) {
+		b.ReportAllocs()
+		p, _ := n.Access.Authenticate([]byte(k.Raw))
+		for b.Loop() {
+			if !n.Access.Holds(&p) {
+				b.Fatal("the key does not hold")
+			}
+		}
+	})
 	b.Run("op=authenticate", func(b *testing.B) {
 		b.ReportAllocs()
 		key := []byte(k.Raw)

@@ -5,7 +5,8 @@ type OfferFigures struct {
 	Impressions uint64   `json:"impressions"`
 	Responses   uint64   `json:"responses"`
 	Positives   uint64   `json:"positives"`
-	Rate        *float64 `json:"rate"` // positives per impression or response, whichever are more; nil without either
+	Contacts    uint64   `json:"contacts"` // the impressions, and the responses of channels that report none
+	Rate        *float64 `json:"rate"`     // positives per contact; nil without one
 	CILower     float64  `json:"ciLower"`
 	CIUpper     float64  `json:"ciUpper"`
 	// DesignEffect is by how much customers who return raise the variance of the rate; the interval has it.
@@ -37,6 +38,7 @@ type OfferCounts struct {
 	Impressions uint64 `json:"impressions"`
 	Responses   uint64 `json:"responses"`
 	Positives   uint64 `json:"positives"`
+	Contacts    uint64 `json:"contacts"`
 }
 
 // OfferChannel has the outcomes of one channel.

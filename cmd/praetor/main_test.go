@@ -234,7 +234,7 @@ func TestCommands(t *testing.T) {
 		},
 		{
 			"offers --days 14 --order worst", []string{"GET /api/v1/offers " + tenantKey},
-			[]string{"2026-01-14 to 2026-01-20: 30 positives of 300 responses and 0 impressions, a rate of 0.1000 (14 days before: –)", "gold   Gold card  cards     0            300        30         0.1000  0.0700 to 0.1400  –"},
+			[]string{"2026-01-14 to 2026-01-20: 30 positives of 300 contacts (300 responses, 0 impressions), a rate of 0.1000 (14 days before: –)", "gold   Gold card  cards     0            300        300       30         0.1000  0.0700 to 0.1400  –"},
 		},
 		{"sandbox create", []string{"POST /api/v1/sandboxes " + tenantKey}, []string{"created sandbox sandbox_1, deleted at 2026-01-21 10:00", "export PRAETOR_KEY=prk_sandbox"}},
 		{"sandbox list", []string{"GET /api/v1/sandboxes " + tenantKey}, []string{"sandbox_1  2026-01-20 10:00  2026-01-21 10:00"}},

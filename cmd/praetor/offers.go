@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/client"
 )
 
@@ -26,8 +27,8 @@ func (c *offersCommand) Run(ctx limited, env *environment, engine *client.Client
 	if c.JSON {
 		return printJSON(env.out, r)
 	}
-	fmt.Fprintf(env.out, "%s to %s: %d positives of %d responses and %d impressions, a rate of %s (%d days before: %s)\n\n",
-		r.From, r.To, r.Total.Positives, r.Total.Responses, r.Total.Impressions, figure(r.Total.Rate), c.Days, figure(r.Previous.Rate))
+	fmt.Fprintf(env.out, "%s to %s: %d positives of %d contacts (%d responses, %d impressions), a rate of %s (%d days before: %s)\n\n",
+		r.From, r.To, r.Total.Positives, contacts(r.Total), r.Total.Responses, r.Total.Impressions, figure(r.Total.Rate), c.Days, figure(r.Previous.Rate))
 	if d := r.Total.Doubts; d != nil {
 		fmt.Fprintf(env.out, "warning: %d positives without a decisionId may count twice, %d positives are not counted, %d impressions seem repeated\n\n",
 			d.RepeatedPositives, d.UncountedPositives, d.RepeatedImpressions)
@@ -35,9 +36,12 @@ func (c *offersCommand) Run(ctx limited, env *environment, engine *client.Client
 	var rows [][]string
 	for _, o := range r.Data {
 		rows = append(rows, []string{
-			o.OfferID, o.Name, o.CategoryID, strconv.FormatUint(o.Impressions, 10), strconv.FormatUint(o.Responses, 10), strconv.FormatUint(o.Positives, 10),
+			o.OfferID, o.Name, o.CategoryID, strconv.FormatUint(o.Impressions, 10), strconv.FormatUint(o.Responses, 10), strconv.FormatUint(contacts(o.OfferFigures), 10), strconv.FormatUint(o.Positives, 10),
 			figure(o.Rate), figure(&o.CILower) + " to " + figure(&o.CIUpper), figure(o.Previous.Rate),
 		})
 	}
-	return printTable(env.out, []string{"OFFER", "NAME", "CATEGORY", "IMPRESSIONS", "RESPONSES", "POSITIVES", "RATE", "95 %", "BEFORE"}, rows)
+	return printTable(env.out, []string{"OFFER", "NAME", "CATEGORY", "IMPRESSIONS", "RESPONSES", "CONTACTS", "POSITIVES", "RATE", "95 %", "BEFORE"}, rows)
 }
+
+// contacts returns what the rate is of, also from an older node, which does not send it.
+func contacts(f api.OfferFigures) uint64 { return max(f.Contacts, f.Impressions, f.Responses) }

@@ -24,7 +24,9 @@ func TestDetailsAreOfThePeriod(t *testing.T) {
 	}
 	r := s.Report("t", Query{Days: 3, Order: ByName}, start)
 	r.Detail(r.Offers[:1])
-	of := func(n, yeses uint64) api.OfferCounts { return api.OfferCounts{Responses: n, Positives: yeses} }
+	of := func(n, yeses uint64) api.OfferCounts {
+		return api.OfferCounts{Responses: n, Positives: yeses, Contacts: n}
+	}
 	none := api.OfferChannel{OfferCounts: of(1, 1)}
 	if want := []api.OfferChannel{{ChannelID: "web", OfferCounts: of(3, 1)}, none}; !slices.Equal(r.Channels, want) {
 		t.Errorf("got the channels %v, want %v", r.Channels, want)

@@ -125,13 +125,11 @@ func (d *groupedDay) mix(place uint64, group int) uint64 {
 }
 
 // groups are the outcomes of some series and days, by group of customers.
-type groups [groupCount]struct{ impressions, responses, positives float64 }
+type groups [groupCount]tally
 
-func (g *groups) add(d *groupedDay) {
+func (g *groups) add(d *groupedDay, b basis) {
 	for i, c := range &d.by {
-		g[i].impressions += float64(c.Impressions)
-		g[i].responses += float64(c.Responses)
-		g[i].positives += float64(c.Positives)
+		g[i].add(b.tally(c))
 	}
 }
 
@@ -143,23 +141,26 @@ func (g *groups) add(d *groupedDay) {
 // show that customers return. Few customers may agree by chance, so one of them is taken to answer
 // always the same.
 func (g *groups) designEffect() float64 {
-	var impressions, responses, positives float64
+	var sum tally
 	for _, c := range g {
-		impressions, responses, positives = impressions+c.impressions, responses+c.responses, positives+c.positives
+		sum.add(c)
 	}
-	all := max(impressions, responses)
+	all := float64(sum.contacts())
 	if all == 0 {
 		return 1
 	}
 	var dispersion, effect float64 // the first is about the contacts of a customer
-	r, mean := positives/all, all/groupCount
+	r, mean := float64(sum.positives)/all, all/groupCount
 	for _, c := range g {
-		n := c.responses
-		if impressions > responses {
-			n = c.impressions
+		n := float64(c.ofChannels)
+		switch sum.contacts() {
+		case sum.responses:
+			n = float64(c.responses)
+		case sum.impressions:
+			n = float64(c.impressions)
 		}
 		dispersion += (n - mean) * (n - mean) / mean / (groupCount - 1)
-		if d := c.positives - r*n; n < all {
+		if d := float64(c.positives) - r*n; n < all {
 			effect += d * d / (1 - n/all)
 		}
 	}

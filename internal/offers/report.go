@@ -15,9 +15,9 @@ type Figures struct {
 	Impressions uint64 `json:"impressions"`
 	Responses   uint64 `json:"responses"`
 	Positives   uint64 `json:"positives"`
-	// Rate is positives per contact, null without one. A contact is an impression or, where
-	// there are fewer of them, a response. CILower and CIUpper are its Wilson interval at 95 %,
-	// of contacts / DesignEffect independent ones.
+	Contacts    uint64 `json:"contacts"` // see contacts.go
+	// Rate is positives per contact, null without one. CILower and CIUpper are its Wilson
+	// interval at 95 %, of Contacts / DesignEffect independent ones.
 	Rate    *float64 `json:"rate"`
 	CILower float64  `json:"ciLower"`
 	CIUpper float64  `json:"ciUpper"`
@@ -25,23 +25,19 @@ type Figures struct {
 	DesignEffect float64 `json:"designEffect"`
 	// Doubts is nil where no outcome puts the rate in doubt.
 	Doubts *api.OfferDoubts `json:"doubts,omitempty"`
+
+	sum tally
 }
 
-func (f *Figures) add(c Counts) {
-	f.Impressions += uint64(c.Impressions)
-	f.Responses += uint64(c.Responses)
-	f.Positives += uint64(c.Positives)
-}
-
-// finish computes the rate and its interval.
+// finish computes the figures from their sum.
 func (f *Figures) finish(designEffect float64) {
-	contacts := max(f.Impressions, f.Responses)
-	if contacts > 0 {
-		rate := float64(f.Positives) / float64(contacts)
+	f.Impressions, f.Responses, f.Positives, f.Contacts = f.sum.impressions, f.sum.responses, f.sum.positives, f.sum.contacts()
+	if f.Contacts > 0 {
+		rate := float64(f.Positives) / float64(f.Contacts)
 		f.Rate = &rate
 	}
 	f.DesignEffect = designEffect
-	f.CILower, f.CIUpper = learn.Wilson(float64(f.Positives)/designEffect, float64(contacts)/designEffect)
+	f.CILower, f.CIUpper = learn.Wilson(float64(f.Positives)/designEffect, float64(f.Contacts)/designEffect)
 }
 
 // Day has the figures of one day.
@@ -78,8 +74,9 @@ type Report struct {
 	// Channels are set by Detail.
 	Channels []api.OfferChannel `json:"channels,omitempty"`
 
-	found  []Offer
-	series []*series // that the query permits
+	found                []Offer
+	series               []*series        // that the query permits
+	bases, previousBases map[string]basis // by channel
 }
 
 // Order is an order of offers.
@@ -128,6 +125,7 @@ func (s *Store) Report(tenantID string, q Query, now decision.Time) *Report {
 		return q.CategoryID != "" && one.category != q.CategoryID || q.ChannelID != "" && one.channel != q.ChannelID
 	})
 	r.series = all
+	r.bases, r.previousBases = basesOf(all, r.From, r.To), basesOf(all, r.From-decision.Date(q.Days), r.From-1)
 	for _, one := range all {
 		r.count(one, places, q.Days)
 	}
@@ -157,7 +155,8 @@ func (s *Store) Report(tenantID string, q Query, now decision.Time) *Report {
 // count adds a series to the report; places has where its offers are.
 func (r *Report) count(one *series, places map[string]int, days int) {
 	before := r.From - decision.Date(days)
-	var now, previous Figures
+	var now, previous tally
+	basis, previousBasis := r.bases[one.channel], r.previousBases[one.channel]
 	for _, d := range slices.Backward(one.days) { // the newest are read most
 		if d.date < before {
 			break
@@ -165,15 +164,15 @@ func (r *Report) count(one *series, places map[string]int, days int) {
 		switch {
 		case d.date > r.To:
 		case d.date >= r.From:
-			now.add(d.Counts)
-			r.Days[r.To-d.date].add(d.Counts)
+			now.add(basis.tally(d.Counts))
+			r.Days[r.To-d.date].sum.add(basis.tally(d.Counts))
 		default:
-			previous.add(d.Counts)
+			previous.add(previousBasis.tally(d.Counts))
 		}
 	}
-	r.Total.merge(&now)
-	r.Previous.merge(&previous)
-	outcomes := now.outcomes() + previous.outcomes()
+	r.Total.sum.add(now)
+	r.Previous.sum.add(previous)
+	outcomes := now.impressions + now.responses + previous.impressions + previous.responses
 	if one.offer == "" || outcomes == 0 {
 		return
 	}
@@ -187,8 +186,8 @@ func (r *Report) count(one *series, places map[string]int, days int) {
 	if len(one.grouped) > 0 {
 		o.grouped = append(o.grouped, one)
 	}
-	o.merge(&now)
-	o.Previous.merge(&previous)
+	o.sum.add(now)
+	o.Previous.sum.add(previous)
 	if outcomes > o.category {
 		o.CategoryID, o.category = one.category, outcomes
 	}
@@ -199,17 +198,18 @@ func (r *Report) count(one *series, places map[string]int, days int) {
 func (r *Report) finish(all []*series, now, previous *Figures, days []groups) {
 	var ofNow, ofPrevious groups
 	for _, one := range all {
+		basis, previousBasis := r.bases[one.channel], r.previousBases[one.channel]
 		first, _ := one.groupedFrom(r.From - decision.Date(len(r.Days)))
 		for _, d := range one.grouped[first:] {
 			switch {
 			case d.date > r.To:
 			case d.date < r.From:
-				ofPrevious.add(d)
+				ofPrevious.add(d, previousBasis)
 				previous.doubt(d.doubts)
 			default:
 				now.doubt(d.doubts)
-				if ofNow.add(d); days != nil {
-					days[r.To-d.date].add(d)
+				if ofNow.add(d, basis); days != nil {
+					days[r.To-d.date].add(d, basis)
 					r.Days[r.To-d.date].doubt(d.doubts)
 				}
 			}
@@ -218,14 +218,6 @@ func (r *Report) finish(all []*series, now, previous *Figures, days []groups) {
 	now.finish(ofNow.designEffect())
 	previous.finish(ofPrevious.designEffect())
 }
-
-func (f *Figures) merge(o *Figures) {
-	f.Impressions += o.Impressions
-	f.Responses += o.Responses
-	f.Positives += o.Positives
-}
-
-func (f *Figures) outcomes() uint64 { return f.Impressions + f.Responses }
 
 func (o Order) compare(a, b *Offer) int {
 	switch o {

@@ -55,8 +55,7 @@ func TestRateIsOfImpressionsOrResponses(t *testing.T) {
 		{Counts{Impressions: 10, Responses: 200, Positives: 50}, 0.25},
 		{Counts{Impressions: 50}, 0},
 	} {
-		var f Figures
-		f.add(tc.counts)
+		f := Figures{sum: noBasis.tally(tc.counts)}
 		f.finish(1)
 		if f.Rate == nil || *f.Rate != tc.want || f.CILower > tc.want || f.CIUpper <= tc.want || f.CIUpper-f.CILower > 0.2 {
 			t.Errorf("%+v: got %+v, want a rate of %g in its interval", tc.counts, f, tc.want)
@@ -98,6 +97,11 @@ func reference(all []recorded, q Query, now decision.Time) (total, previous Figu
 		}
 	}
 	return total, previous, offers
+}
+
+func (f *Figures) add(c Counts) {
+	f.sum.add(noBasis.tally(c))
+	f.finish(1)
 }
 
 func counted(f Figures) [3]uint64 { return [3]uint64{f.Impressions, f.Responses, f.Positives} }
@@ -150,7 +154,8 @@ func compare(t *testing.T, s *Store, all []recorded, q Query, now decision.Time)
 	}
 	var days Figures
 	for _, d := range r.Days {
-		days.merge(&d.Figures)
+		days.sum.add(d.Figures.sum)
+		days.finish(1)
 	}
 	if counted(days) != counted(total) || len(r.Days) != q.Days {
 		t.Fatalf("%+v: the days have %v, want %v", q, counted(days), counted(total))

@@ -39,8 +39,7 @@ func (s *Store) Trial(tenantID, trial string) []TrialDay {
 				at = len(days)
 				days = append(days, TrialDay{Date: d.date})
 			}
-			var f Figures
-			f.add(d.Counts)
+			f := Figures{sum: noBasis.tally(d.Counts)}
 			f.finish(1)
 			days[at].Variants = append(days[at].Variants, TrialFigures{
 				Variant: one.category, Samples: f.Responses, Positives: f.Positives, Rate: *f.Rate, CILower: f.CILower, CIUpper: f.CIUpper,

@@ -120,7 +120,7 @@ test("offers are compared within their channels", (t) => {
 });
 
 test("channels are not compared where the yeses have one of their own", () => {
-  const web = { channelId: "web", impressions: 1000, responses: 0, positives: 0 }, none = { channelId: "", responses: 100, positives: 100 };
+  const web = { channelId: "web", contacts: 1000, responses: 0, positives: 0 }, none = { channelId: "", responses: 100, positives: 100 };
   assert.deepEqual([[web, none], [web, { ...none, positives: 20 }], [web]].map(comparable), [false, true, false]);
 });
 

@@ -37,10 +37,10 @@ export function apart(all: { mean: number; lower: number; upper: number }[]): bo
   return Math.max(...all.map((e) => e.mean - wider * (e.mean - e.lower))) > Math.min(...all.map((e) => e.mean + wider * (e.upper - e.mean)));
 }
 
-export interface Count { responses: number; positives: number; impressions?: number; designEffect?: number }
+export interface Count { responses: number; positives: number; impressions?: number; contacts?: number; designEffect?: number }
 
-/** What a rate is of: impressions or, where there are fewer of them, answers. */
-export const contacts = (c: Count): number => Math.max(c.responses, c.impressions ?? 0);
+/** What a rate is of. The API counts the contacts of offers channel by channel; other counts have only answers. */
+export const contacts = (c: Count): number => Math.max(c.contacts ?? c.responses, 0);
 
 /** Wilson's interval of a count's share. Where customers return, the contacts are worth fewer independent ones. */
 export function interval(c: Count, z = z95): [number, number] {
@@ -120,7 +120,7 @@ function suspect(o: Count & { previous: Count }, z: number): boolean {
 }
 
 const minus = (total: Count, parts: Count[]): Count =>
-  parts.reduce((a, o) => ({ positives: a.positives - o.positives, responses: a.responses - o.responses, impressions: (a.impressions ?? 0) - (o.impressions ?? 0) }), total);
+  parts.reduce((a, o) => ({ positives: a.positives - o.positives, responses: contacts(a) - contacts(o) }), total);
 
 /** The share of yes that offers are compared with, and the offers that it leaves out. What happened to
  *  half of the offers or more is no fault of a feed. */

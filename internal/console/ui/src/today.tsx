@@ -53,7 +53,7 @@ export function Today() {
   return (
     <div>
       {offers.error && !o ? <Answer>What works, and what needs you</Answer> : !o ? <Waiting rows={2} /> : (
-        <Answer sub={<Compared {...o} />}>{o.total.responses ? `${pct(o.total.rate)} of ${plural(contacts(o.total), o.total.impressions > o.total.responses ? "impression" : "answer")} ${contacts(o.total) === 1 ? "was" : "were"} a yes${winner ? `, and ${winner.name} stands out` : ""}` : "Nobody has answered for 7 days"}</Answer>
+        <Answer sub={<Compared {...o} />}>{o.total.responses ? `${pct(o.total.rate)} of ${counted(o.total)} ${contacts(o.total) === 1 ? "was" : "were"} a yes${winner ? `, and ${winner.name} stands out` : ""}` : "Nobody has answered for 7 days"}</Answer>
       )}
       <div class="halves">
         <Needs />
@@ -64,6 +64,11 @@ export function Today() {
       {o && o.data.length > 0 && (drawn ? <Works /> : <Waiting rows={8} />)}
     </div>
   );
+}
+
+function counted(f: Figures): string {
+  const n = contacts(f);
+  return n === f.responses ? plural(n, "answer") : n === f.impressions ? plural(n, "impression") : `${num(n)} impressions and answers`;
 }
 
 /** The range of an offer's rate that chance explains, of one offer among all. */
@@ -186,7 +191,7 @@ function Rows(props: RowsProps) {
         <tr key={o.offerId + "/" + o.categoryId}>
           <th scope="row">{o.name} <small>{silent(o) ? "no answer since yesterday" : remark(o, offers, base.of(o), falls)}</small>{base.byChannel && <Channels of={o} worth={worth(o)} />}</th>
           <td class="wide quiet">{o.categoryId}</td>
-          <td class="n">{num(o.responses)}{o.impressions > o.responses && <small> of {num(o.impressions)} shown</small>}</td>
+          <td class="n">{num(o.responses)}{contacts(o) > o.responses && <small> of {num(contacts(o))} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
           <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) ? "" : tone(o, offers, base.of(o))} />}
             <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, its channels have ${pct(base.of(o))}`}</span></td>

@@ -314,6 +314,22 @@ state("an offer that is better in each channel is first, and values are compared
   await says("");
 });
 
+state("channels without impressions, good days and new offers mislead nobody", async ({ page, api, says }) => {
+  const now = Date.now(), rows = [["fresh", 300, 2, 0], ["peak", 100, 18, 8], ["peak", 500, 29, 0], ...["card", "loan"].flatMap((id) => [[id, 100, 20, 8], [id, 500, 10, 4], [id, 200, id === "card" ? 32 : 30, 0]])];
+  // The web has impressions and yeses, the call centre yeses and noes.
+  const outcomes = rows.flatMap(([offerId, n, rate, ago]) => Array.from({ length: n }).flatMap((_, i) => {
+    const of = (outcome) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, channelId: i % 2 ? "web" : "call", outcome, timestamp: new Date(now - ago * 86400e3).toISOString() });
+    return [...(i % 2 ? ["impression"] : []), ...(i % 100 < rate ? ["accept"] : i % 2 ? [] : ["dismiss"])].map(of);
+  }));
+  for (let i = 0; i < outcomes.length; i += 1000) await api("POST", "v1/respond/bulk", { outcomes: outcomes.slice(i, i + 1000) });
+  await page.reload();
+  const text = await says("today", /same customers answer again/);
+  assert.match(text, /^17\.0\s% of 2\s200 impressions and answers were a yes\n[^]*Without the new offer fresh, whose answers may still come, it is 19\.4\s%/);
+  assert.match(text, /no offer stands out[^]*\ncard\s[^]*\d+ of 700 shown\s+16\.3\s%[^]*\npeak\s/);
+  assert.match(text, /fresh new since \d+ \w+, answers may still come/);
+  assert.equal(await page.locator("svg.interval.more, svg.interval.less").count(), 0);
+});
+
 state("an offer whose noes were lost some days ago does not stand out", async ({ page, api, says }) => {
   const answers = (offerId, n, rate, ago) => times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() }));
   for (const of of [["loan", 200, 10, 5], ["loan", 60, 100, 3], ["loan", 200, 10, 0], ["card", 500, 12, 4], ["card", 500, 12, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });

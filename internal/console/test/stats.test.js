@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, comparable, differ, expected, fellFrom, interval, liftRange, lostNoes, merit, roseFrom, shifted, together } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, baseline, change, comparable, differ, expected, fellFrom, interval, liftRange, lostNoes, merit, roseFrom, shifted, together, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -105,7 +105,7 @@ test("offers are compared within their channels", (t) => {
         return { ...sum(channels), channels };
       });
       const channels = ["web", "branch"].map((channelId, k) => ({ channelId, ...sum(offers.map((o) => o.channels[k])) })), all = sum(offers), mean = all.positives / all.responses;
-      const of = (o) => expected(o, channels, mean, []), lower = (o) => interval(o, together(6))[0], others = offers.slice(lift > 1 ? 1 : 0);
+      const of = (o) => expected(o, channels, mean), lower = (o) => interval(o, together(6))[0], others = offers.slice(lift > 1 ? 1 : 0);
       got.pooledOther += others.some((o) => lower(o) > mean);
       got.other += others.some((o) => lower(o) > of(o));
       got.standsOut += lower(offers[0]) > of(offers[0]);
@@ -154,4 +154,70 @@ test("the mix of channels explains a change only where it changed", (t) => {
   const silent = named([0, 300, 300], 1), fell = named([300, 300, 300], 0.5);
   t.diagnostic(JSON.stringify({ silent, fell }));
   assert.ok(silent >= 490 && fell <= 5);
+});
+
+/** A report of two weeks that end today. An offer has its contacts and its rate by days ago; its yeses take `delay` days on
+ *  average. With `shown` the contacts are impressions, else noes come at once. */
+function report(random, offers, { delay = 0, shown = false } = {}) {
+  const total = (all) => ({ ...sum(all), contacts: Math.max(sum(all).responses, all.reduce((n, c) => n + c.impressions, 0)), impressions: all.reduce((n, c) => n + c.impressions, 0) });
+  const both = offers.map(([daily, rate]) => {
+    const days = Array.from({ length: delay ? 20 : 14 }, () => ({ impressions: 0, responses: 0, positives: 0 }));
+    days.forEach((day, ago) => {
+      const n = daily(ago), gap = () => 1 + Math.floor(Math.log(1 - random()) / Math.log(1 - rate(ago)));
+      day[shown ? "impressions" : "responses"] += n;
+      for (let i = gap(); i <= n; i += gap()) {
+        const then = days[ago - Math.floor(random() - delay * Math.log(1 - random()))];
+        if (!shown) day.responses--;
+        if (then) { then.positives++; then.responses++; }
+      }
+    });
+    return days;
+  });
+  const split = (days) => ({ ...total(days.slice(0, 7)), previous: total(days.slice(7, 14)), days: days.slice(0, 7).map((d) => total([d])) });
+  const all = split(both[0].map((_, i) => total(both.map((days) => days[i]))));
+  return { total: all, previous: all.previous, days: all.days, data: both.map(split), pagination: { hasMore: false } };
+}
+
+// The figures in docs/console.md are those of WEEKS=1000.
+test("offers that ran on other days are compared fairly", (t) => {
+  const runs = Number(process.env.WEEKS ?? 50), random = generator(12), always = (x) => () => x, last = (days, x, before = 0) => (ago) => (ago < days ? x : before), weekly = (days) => (ago) => (days.includes(ago % 7) ? 800 : 0);
+  /** Of `runs` weeks, the percentages in which the last offer or another stands out, the last is first or is shown as worse, and a change is
+   *  reported; each also for a plain average of the week. */
+  const weeks = (offers, options) => {
+    const got = { last: [0, 0], first: [0, 0], other: [0, 0], worse: [0, 0], change: [0, 0] };
+    for (let run = 0; run < runs; run++) {
+      const all = report(random, offers, options), z = together(offers.length);
+      [baseline(all), { of: () => all.total.positives / all.total.contacts, rank: (o) => interval(o)[0] }].forEach(({ of, rank }, plain) => {
+        const more = all.data.map((o) => interval(o, z)[0] > of(o));
+        got.last[plain] += more.pop();
+        got.first[plain] += Math.max(...all.data.map(rank)) === rank(all.data.at(-1));
+        got.other[plain] += more.includes(true);
+        got.worse[plain] += interval(all.data.at(-1), z)[1] < of(all.data.at(-1));
+        got.change[plain] += change((plain ? all : withoutNew(all)).days, all.previous).days > 0;
+      });
+    }
+    return Object.fromEntries(Object.entries(got).map(([name, both]) => [name, both.map((n) => (100 * n) / runs)]));
+  };
+  const steady = Array(3).fill([always(300), always(0.1)]), peak = (times) => (ago) => times * (ago % 7 < 3 ? 0.16 : 0.08), peaks = Array(4).fill([always(800), peak(1)]);
+  const got = {
+    equal: weeks([...steady, steady[0]]),
+    better: weeks([...steady, [always(300), always(0.13)]]),
+    worseOnGoodDays: weeks([...peaks, [weekly([0, 1, 2]), peak(0.9)]]),
+    newOnGoodDays: weeks([...peaks, [last(3, 800), peak(0.9)]]),
+    betterOnGoodDays: weeks([...peaks, [weekly([0, 1, 2]), peak(1.3)]]),
+    betterOnBadDays: weeks([...peaks, [weekly([3, 4, 5, 6]), peak(1.3)]]),
+    newAndSlow: weeks([...steady, [last(2, 1500), always(0.15)]], { delay: 1.5 }),
+    eightDaysAndSlow: weeks([...steady, [last(8, 300), always(0.1)]], { delay: 1.5 }),
+    betterOfTwoNew: weeks([...steady, [last(3, 800), always(0.1)], [last(3, 800), always(0.15)]], { delay: 1.5 }),
+    mailings: weeks([4, 5, 6].map((ago) => [weekly([ago]), always(0.1)]), { delay: 1.5, shown: true }),
+  };
+  for (const [name, figures] of Object.entries(got)) t.diagnostic(`${name} ${JSON.stringify(figures)}`);
+  for (const [name, { other }] of Object.entries(got)) assert.ok(other[0] <= 6, name);
+  for (const name of ["equal", "worseOnGoodDays", "newOnGoodDays", "mailings"]) assert.ok(got[name].last[0] <= 4, name);
+  for (const name of ["better", "betterOnGoodDays", "betterOfTwoNew"]) assert.ok(got[name].last[0] >= 55, name);
+  assert.ok(got.worseOnGoodDays.first[0] <= 6 && got.newAndSlow.worse[0] === 0 && got.newAndSlow.change[0] <= 4);
+});
+
+test("an offer without a yes, or without a no, does not differ from itself", () => {
+  for (let n = 1; n < 300; n++) assert.deepEqual([interval({ responses: n, positives: 0 })[0], interval({ responses: n, positives: n })[1]], [0, 1]);
 });

@@ -14,7 +14,7 @@ export function wilson(positives: number, n: number, z = z95): [number, number] 
   if (!n) return [0, 1];
   const p = positives / n, z2 = (z * z) / n;
   const centre = (p + z2 / 2) / (1 + z2), half = (z * Math.sqrt((p * (1 - p)) / n + z2 / (4 * n))) / (1 + z2);
-  return [Math.max(0, centre - half), Math.min(1, centre + half)];
+  return [p > 0 ? centre - half : 0, p < 1 ? centre + half : 1];
 }
 
 /** The confidence of a lift that is shown as a result, and its quantile. People look every day: with 0.95,
@@ -122,13 +122,6 @@ function suspect(o: Count & { previous: Count }, z: number): boolean {
 const minus = (total: Count, parts: Count[]): Count =>
   parts.reduce((a, o) => ({ positives: a.positives - o.positives, responses: contacts(a) - contacts(o) }), total);
 
-/** The share of yes that offers are compared with, and the offers that it leaves out. What happened to
- *  half of the offers or more is no fault of a feed. */
-export function average<T extends Count & { previous: Count }>(total: Count, offers: T[]): { mean: number; without: T[] } {
-  const z = together(offers.length), without = offers.filter((o) => suspect(o, z)), rest = minus(total, without);
-  return 2 * without.length < offers.length && contacts(rest) > 0 ? { mean: share(rest), without } : { mean: share(total) || 0, without: [] };
-}
-
 export interface Channel extends Count { channelId: string }
 type ByChannel = Count & { channels?: Channel[] };
 
@@ -140,13 +133,12 @@ export function comparable(channels: Channel[]): boolean {
 }
 
 /** The share of yes that the average offer would get, if it were shown in the channels of this one (indirect
- *  standardization). `mean` is for channels that are not listed; the offers `without` are in no average. */
-export function expected(offer: ByChannel, channels: Channel[], mean: number, without: ByChannel[]): number {
+ *  standardization). `mean` is for channels that are not listed. */
+export function expected(offer: ByChannel, channels: Channel[], mean: number): number {
   const own = offer.channels ?? [];
   const yeses = own.reduce((sum, c) => {
-    const same = (o: Channel) => o.channelId === c.channelId, all = channels.find(same);
-    const rest = all && minus(all, without.flatMap((o) => o.channels?.filter(same) ?? []));
-    return sum + contacts(c) * (rest && contacts(rest) > 0 ? share(rest) : mean);
+    const all = channels.find((o) => o.channelId === c.channelId);
+    return sum + contacts(c) * (all && contacts(all) ? share(all) : mean);
   }, contacts(minus(offer, own)) * mean);
   return contacts(offer) ? yeses / contacts(offer) : mean;
 }
@@ -156,7 +148,7 @@ export function expected(offer: ByChannel, channels: Channel[], mean: number, wi
 export function shifted(all: ByChannel, since: ByChannel): { channelId: string; before: number; since?: number } | undefined {
   const lately = (c: Channel) => since.channels?.filter((o) => o.channelId === c.channelId) ?? [];
   const before = minus(all, [since]), channels = (all.channels ?? []).map((c) => ({ ...minus(c, lately(c)), channelId: c.channelId }));
-  const was = share(before), explained = (expected(since, channels, was, []) - was) / (share(since) - was);
+  const was = share(before), explained = (expected(since, channels, was) - was) / (share(since) - was);
   if (!comparable(channels.filter(contacts)) || !(explained > 0.5)) return undefined;
   const parts = channels.map((c) => ({ channelId: c.channelId, before: contacts(c) / contacts(before), since: lately(c).map((o) => contacts(o) / contacts(since))[0] }));
   const lost = (p: { before: number; since?: number }) => p.before - (p.since ?? 0);
@@ -168,4 +160,57 @@ export function shifted(all: ByChannel, since: ByChannel): { channelId: string; 
 export function merit(offer: Count, expectedShare: number): number {
   const prior = 10 * (offer.designEffect ?? 1);
   return (offer.positives + prior) / (expectedShare * contacts(offer) + prior);
+}
+
+export interface Offer extends Count { previous: Count; channels?: Channel[]; days?: Count[] }
+/** The answers of a week. Days come newest first; `data` has the first hundred offers. */
+export interface Week<T extends Offer> { total: Count; previous: Count; days: Count[]; channels?: Channel[]; data: T[]; pagination: { hasMore: boolean } }
+
+/** For how many days a new offer has run, today included; 0 for another one. It is new if it had next to no contacts
+ *  before these days, and its part of both weeks would have been ten or more. So in a first week, not all are new. */
+export function age(offer: Offer, all: Week<Offer>): number {
+  const own = contacts(add([offer, offer.previous])), whole = contacts(add([all.total, all.previous]));
+  const before = (of: { days?: Count[]; previous: Count }, k: number) => contacts(add([...(of.days ?? []).slice(k), of.previous]));
+  const k = 1 + all.days.findIndex((_, i) => before(offer, i + 1) <= own / 100);
+  return k && (own * before(all, k)) / whole >= 10 * (1 + before(offer, k)) ? k : 0;
+}
+
+/** The week's answers to some offers, or those that remain without them. */
+function pool(all: Week<Offer>, offers: Offer[], remain: boolean) {
+  const of = (whole: Count, parts: (o: Offer) => Count[]): Count => (remain ? minus(whole, offers.flatMap(parts)) : add(offers.flatMap(parts)));
+  return {
+    total: of(all.total, (o) => [o]), days: all.days.map((d, i) => of(d, (o) => o.days?.slice(i, i + 1) ?? [])),
+    channels: (all.channels ?? []).map((c) => ({ ...of(c, (o) => o.channels?.filter((own) => own.channelId === c.channelId) ?? []), channelId: c.channelId })),
+  };
+}
+
+/** The new offers, and what remains without them. Where nothing would remain, none is left out. */
+export function withoutNew<T extends Offer>(all: Week<T>) {
+  const fresh = all.data.filter((o) => age(o, all)), { total, days } = pool(all, fresh, true);
+  return contacts(total) ? { fresh, total: { ...total, designEffect: all.total.designEffect }, days } : { fresh: [], total: all.total, days: all.days };
+}
+
+/** What offers are compared with: `of` gives the share of yes that is expected of one, `mean` is the average.
+ *  An offer is compared with those of its age, as a new one has not had all its answers yet; in its own channels; and on its own days.
+ *  The offers `without` seem to lose answers and are in no average. What happened to half of the offers or more is no fault of a feed. */
+export function baseline<T extends Offer>(all: Week<T>) {
+  const suspects = all.data.filter((o) => suspect(o, together(all.data.length))), without = 2 * suspects.length < all.data.length ? suspects : [];
+  const ages = all.data.map((o) => age(o, all)), byChannel = comparable(all.channels ?? []);
+  const old = pool(all, all.data.filter((o, i) => ages[i] || without.includes(o)), true);
+  // The first hundred of more are the best, and no average of the new offers.
+  const pools = [old, ...all.days.map((_, d) => pool(all, all.data.filter((o, i) => ages[i] === d + 1 && !without.includes(o) && !all.pagination.hasMore), false))];
+  const mean = share(contacts(old.total) ? old.total : all.total) || 0;
+  /** What is expected of an offer by its channels in the whole week, and on its days. */
+  const both = (o: Offer): [number, number] => {
+    const { total, channels, days } = pools[age(o, all)];
+    if (!contacts(o) || !contacts(total)) return contacts(o) ? [share(o), share(o)] : [mean, mean];
+    const inWeek = byChannel ? expected(o, channels, share(total)) : share(total), own = o.days ?? [];
+    const yeses = own.reduce((sum, d, i) => sum + contacts(d) * share(contacts(days[i]) ? days[i] : total), 0);
+    return [inWeek, (inWeek * yeses) / contacts(add(own)) / share(add(days)) || inWeek];
+  };
+  // Days alone would mislead too: a yes counts on its own day, which may be after that of its impression. So the nearer one holds.
+  const of = (o: Offer): number => [...both(o), share(o) || 0].sort((a, b) => a - b)[1];
+  /** Of the offers between the two, those that do better on their days lead. */
+  const rank = (o: Offer): number => merit(o, of(o)) + merit(o, both(o)[1]) / 1000;
+  return { mean, without, byChannel, of, rank };
 }

@@ -7,7 +7,7 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { average, change, comparable, contacts, differ, expected, fellFrom, interval, lostNoes, merit, missed, roseFrom, share, shifted, together, type Channel, type Count } from "./stats";
+import { age, baseline, change, contacts, differ, fellFrom, interval, lostNoes, missed, roseFrom, share, shifted, together, withoutNew, type Channel, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, resultsOf, resultsOfOptimization, type Conclusion } from "./verdict";
 
@@ -80,34 +80,30 @@ function tone(o: Offer, all: Offers, mean: number): Tone {
   return all.pagination.total < 2 ? "" : lower > mean ? "more" : upper < mean ? "less" : "";
 }
 
-/** What offers are compared with. A channel can matter more than the offer, so each has the average of its own channels. */
-function baseline(all: Offers) {
-  const { mean, without } = average(all.total, all.data), byChannel = comparable(all.channels ?? []);
-  const of = (o: Offer): number => (byChannel ? expected(o, all.channels!, mean, without) : mean);
-  /** The API orders by the share of all channels together. */
-  const ordered = (offers: Offer[], order: string): Offer[] => {
-    const sign = order === "best" ? 1 : order === "worst" ? -1 : 0, merits = new Map(offers.map((o) => [o, sign * merit(o, of(o))]));
-    return byChannel && sign ? [...offers].sort((a, b) => Number(!contacts(a)) - Number(!contacts(b)) || merits.get(b)! - merits.get(a)!) : offers;
-  };
-  return { mean, without, byChannel, of, ordered };
+type Baseline = ReturnType<typeof baseline<Offer>>;
+
+/** The API orders by the share of all channels and days together. */
+function ordered(offers: Offer[], order: string, base: Baseline): Offer[] {
+  const sign = order === "best" ? 1 : order === "worst" ? -1 : 0, merits = new Map(offers.map((o) => [o, sign * base.rank(o)]));
+  return sign ? [...offers].sort((a, b) => Number(!contacts(a)) - Number(!contacts(b)) || merits.get(b)! - merits.get(a)!) : offers;
 }
-type Baseline = ReturnType<typeof baseline>;
 
 /** The days of the week on which an offer seems to have lost its noes. */
 const loss = (o: Offer, all: Offers) => lostNoes(o, o.days ?? [], together(all.pagination.total));
 
 function best(all: Offers, falls: Fall[], silent: (o: Offer) => boolean): Offer | undefined {
-  const { without, of, ordered } = baseline(all);
-  return ordered(all.data, "best").find((o) => tone(o, all, of(o)) === "more" && !without.includes(o) && !silent(o) && !falls.some((f) => same(f.offer, o)) && !loss(o, all));
+  const base = baseline(all);
+  return ordered(all.data, "best", base).find((o) => tone(o, all, base.of(o)) === "more" && !base.without.includes(o) && !silent(o) && !falls.some((f) => same(f.offer, o)) && !loss(o, all));
 }
 
-/** Whether the share is another than it was, since when, and because of which channel or offers. */
-function Compared({ total, previous, days }: Offers) {
-  const turn = change(days, previous);
+/** Whether the share is another than it was, since when, and because of which channel or offers. New offers are left out. */
+function Compared(all: Offers) {
+  const { previous, days } = all, { fresh, total, days: byDay } = withoutNew(all), turn = change(byDay, previous);
   const offers = useGet<Offers>(turn.days ? `v1/offers?days=${turn.days}&limit=100&order=responses&details=true` : null).data;
   const both = useGet<Offers>(turn.days ? "v1/offers?days=14&limit=1&details=true" : null).data;
   const quiet = days.findIndex((d) => d.responses), n = contacts(total);
-  const text = `Last 7 days, all channels. ${quiet > 1 ? `The last answer is of ${day(days[quiet].date)}. ` : ""}`;
+  const left = fresh.length ? `Without the ${fresh.length > 1 ? `${fresh.length} new offers` : `new offer ${fresh[0].name}`}, whose answers may still come, it is ${pct(share(total))}. ` : "";
+  const text = `Last 7 days, all channels. ${quiet > 1 ? `The last answer is of ${day(days[quiet].date)}. ` : ""}${left}`;
   if (n >= 30 && total.positives === n) return <span>{text}No answer was a no: this share says nothing until noes or impressions are recorded too.</span>;
   if (turn.days) {
     const fell = share(turn.since) < share(turn.before), z = together(offers?.pagination.total ?? 1);
@@ -165,7 +161,8 @@ function Works() {
           <tbody><Rows key={order} offers={shown} order={order} max={max} base={base} values={values} setValues={setValues} /></tbody>
         </table>
       </Scroll>
-      {byChannel && <p class="quiet">Each offer is compared with the average of the channels where it was shown: the thin mark. So a lower share can be the better one.{shown.pagination.hasMore && " That order holds within each hundred rows."}</p>}
+      {byChannel && <p class="quiet">Each offer is compared with the average of the channels where it was shown: the thin mark. So a lower share can be the better one.</p>}
+      <p class="quiet">The comparison allows for the days on which an offer ran. A new offer is compared only with those that began on the same day.{shown.pagination.hasMore && " The order holds within each hundred rows."}</p>
       {!byChannel && shown.channels?.[1] && <p class="quiet">Channels are not compared: one of them has yeses and no noes. Send the same channel with all outcomes of a decision.</p>}
       {values && <p class="quiet">Enter what a yes is worth to you; it is not stored. An offer earns that times its share of yes, per 100 customers who answered or saw it.{byChannel && " Compare offers within one channel."}</p>}
       {without.length > 0 && <p class="quiet">The average leaves out {list(without.map((o) => o.name))}: there are no noes, or the share is far from last week's. Check that all answers arrive.</p>}
@@ -182,7 +179,7 @@ interface RowsProps { offers: Offers; order: string; max: number; base: Baseline
 function Rows(props: RowsProps) {
   const { offers, order, max, base, values, setValues } = props;
   const [more, setMore] = useState(false), falls = useFalls(), silent = useSilent();
-  const ordered = base.ordered(offers.data, order), rows = order === "best" ? [...ordered].sort((a, b) => Number(silent(a)) - Number(silent(b))) : ordered;
+  const sorted = ordered(offers.data, order, base), rows = order === "best" ? sorted.sort((a, b) => Number(silent(a)) - Number(silent(b))) : sorted;
   const worth = (o: Offer): number | undefined => (values?.get(o.offerId) ? 100 * Number(values.get(o.offerId)) : undefined);
   const next = useGet<Offers>(more && offers.pagination.cursor ? `${week}&order=${order}&cursor=${encodeURIComponent(offers.pagination.cursor)}` : null);
   return (
@@ -227,6 +224,8 @@ function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   const d = o.doubts, n = contacts(o);
   if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";
   if (d && (o.positives + d.uncountedPositives) / (n - d.repeatedImpressions) > o.ciUpper) return "may be too low: impressions or yeses repeat";
+  const young = age(o, all);
+  if (young) return `new since ${day(all.days[young - 1].date)}, answers may still come`;
   const is = tone(o, all, mean), part = contacts(o) / contacts(all.total), fair = 1 / all.pagination.total;
   if (is === "more" && part < fair / 2) return "accepted more, shown seldom";
   if (is === "less" && part > fair * 1.5) return "accepted less, shown often";

@@ -127,6 +127,9 @@ type VariantResult struct {
 	// DaysWarning is nil unless some days put the comparison with the champion in doubt. Anytime is then
 	// not conclusive, and the variant is not promoted.
 	DaysWarning *DaysWarning `json:"daysWarning,omitempty"`
+	// ResetAt is when a challenger was reset or restored, if most of its samples are from before. Anytime is
+	// then not conclusive, unless the experiment had ended.
+	ResetAt Time `json:"resetAt,omitzero"`
 	// HeldBack says why autoPromote does not promote this challenger now. It is empty without
 	// autoPromote, after the end, and for a winner whose promotion is due.
 	HeldBack []PromotionHold `json:"heldBack,omitempty"`
@@ -197,6 +200,8 @@ func (v *VariantResult) Verdict() string {
 	switch {
 	case v.InsufficientData:
 		return "too few samples"
+	case v.ResetAt != 0 && rate == 0:
+		return "it was reset or restored"
 	case v.InDoubt():
 		return "late answers could change it"
 	case v.DaysWarning != nil:

@@ -7221,6 +7221,7 @@ components:
         value: {$ref: "#/components/schemas/VariantValue"}
         late: {$ref: "#/components/schemas/LateAnswers"}
         daysWarning: {$ref: "#/components/schemas/DaysWarning"}
+        resetAt: {type: string, format: date-time, description: "when this challenger was last reset or restored, if most of its samples are of that day or before. `anytime` is then not conclusive, unless the experiment had ended; absent otherwise"}
         heldBack:
           type: array
           description: "why autoPromote does not promote this challenger now; absent without autoPromote, after the end, and for a winner whose promotion is due"
@@ -7229,7 +7230,7 @@ components:
       type: object
       required: [reason, message]
       properties:
-        reason: {type: string, enum: [refused, not_active, too_early, split, late_answers, days, undecided, lower_rate, small_uplift, value, auc, other_challenger]}
+        reason: {type: string, enum: [refused, not_active, too_early, split, reset, late_answers, days, undecided, lower_rate, small_uplift, value, auc, other_challenger]}
         message: {type: string, description: "the same in plain words, with its figures"}
     DaysWarning:
       type: object

@@ -64,3 +64,23 @@ func TestAStaleChampionDoesNotHoldBackAWinner(t *testing.T) {
 		}
 	}
 }
+
+// The samples of a challenger that was reset are of a model that does not exist any more.
+func TestAResetChallengerHasNotWon(t *testing.T) {
+	n := fresh(t)
+	champion, _ := n.rivals()
+	challenger := n.model("three", decision.Bayesian, "family", `"f"`)
+	n.stand(challenger.ID, decision.RegistryChallenger)
+	x := n.won(champion, challenger, "")
+	if _, _, err := n.Registry.ResetLearning(n.ctx, n.w(), challenger.ID); err != nil {
+		t.Fatal(err)
+	}
+	tomorrow := now() + 25*oneHour
+	v := n.resultsAt(x.ID, tomorrow).Variants[1]
+	if v.Verdict() != "it was reset or restored" || v.Anytime.Conclusive || len(v.HeldBack) != 1 || v.HeldBack[0].Reason != "reset" {
+		t.Errorf("got %q, held back by %+v, want no verdict", v.Verdict(), v.HeldBack)
+	}
+	if n.Experiments.PromoteWinners(n.ctx, tomorrow); n.get(challenger.ID).RegistryStatus == decision.RegistryChampion {
+		t.Error("the empty model was promoted")
+	}
+}

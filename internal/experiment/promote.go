@@ -88,6 +88,8 @@ func verdictHolds(h holds, r *Results, v *VariantResult) holds {
 	switch {
 	case r.MixedSplits:
 		return h.and("split", "the counts are of several splits; change the split to count again")
+	case v.ResetAt != 0:
+		return h.and("reset", "it was reset or restored after most of its samples; start a new experiment")
 	case v.InDoubt():
 		return h.and("late_answers", "late answers could change the verdict; make the reward window longer, and start a new experiment")
 	case v.DaysWarning != nil:

@@ -217,10 +217,10 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
 });
 
 /** A running test of scorecards with these rates in percent; the first is the champion. */
-async function experiment(api, rates, answers, values = [], startedAt, promoted = true) {
+async function experiment(api, rates, answers, values = [], startedAt, promoted = true, modelType = "scorecard") {
   const ids = [];
   for (const name of Object.keys(rates)) {
-    const { id } = await api("POST", "v1/algorithm-models", { key: name.toLowerCase(), name, family: "cards", modelType: "scorecard" });
+    const { id } = await api("POST", "v1/algorithm-models", { key: name.toLowerCase(), name, family: "cards", modelType });
     for (const status of ids.length || !promoted ? ["challenger"] : ["challenger", "champion"]) await api("POST", `v1/models/${id}/registry`, { status });
     ids.push(id);
   }
@@ -315,7 +315,7 @@ state("an offer that is better in each channel is first, and values are compared
 });
 
 state("channels without impressions, good days and new offers mislead nobody", async ({ page, api, says }) => {
-  const now = Date.now(), rows = [["fresh", 300, 2, 0], ["peak", 100, 18, 8], ["peak", 500, 29, 0], ...["card", "loan"].flatMap((id) => [[id, 100, 20, 8], [id, 500, 10, 4], [id, 200, id === "card" ? 32 : 30, 0]])];
+  const now = Date.now(), rows = [["fresh", 300, 2, 0], ["peak", 100, 18, 8], ["peak", 500, 29, 0], ...["card", "loan"].flatMap((id) => [[id, 100, 20, 8], [id, 500, 10, 4], [id, 200, id === "card" ? 32 : 30, 0]]), ...[..."abcde"].map((id) => [id, 1, 0, 8])];
   // The web has impressions and yeses, the call centre yeses and noes.
   const outcomes = rows.flatMap(([offerId, n, rate, ago]) => Array.from({ length: n }).flatMap((_, i) => {
     const of = (outcome) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, channelId: i % 2 ? "web" : "call", outcome, timestamp: new Date(now - ago * 86400e3).toISOString() });
@@ -327,6 +327,8 @@ state("channels without impressions, good days and new offers mislead nobody", a
   assert.match(text, /^17\.0\s% of 2\s200 impressions and answers were a yes\n[^]*Without the new offer fresh, whose answers may still come, it is 19\.4\s%/);
   assert.match(text, /no offer stands out[^]*\ncard\s[^]*\d+ of 700 shown\s+16\.3\s%[^]*\npeak\s/);
   assert.match(text, /fresh new since \d+ \w+, answers may still come/);
+  await page.setViewportSize({ width: 390, height: 800 });
+  assert.ok(await page.getByLabel("Order").evaluate((menu) => menu.getBoundingClientRect().right <= 390), "the menu fits a phone");
   assert.equal(await page.locator("svg.interval.more, svg.interval.less").count(), 0);
 });
 
@@ -374,13 +376,26 @@ state("a loser is named in the list of models and in its dialog", async ({ page,
   assert.match(await page.getByRole("dialog").innerText(), /the champion\?\s+Bad is worse than the champion in its test\.[^]*Good is better/);
 });
 
-state("a winner of another family says why it has no button", async ({ page, api, says }) => {
-  const { id, ids } = await experiment(api, { Old: 20, New: 40, Same: 20 }, 700);
+state("a winner of another family, or one that was reset, says why it has no button", async ({ page, api, says, click }) => {
+  const { id, ids } = await experiment(api, { Old: 20, New: 40, Same: 20 }, 700, [], undefined, true, "bayesian");
   await api("PUT", `v1/algorithm-models/${ids[1]}`, { family: "loans" });
+  assert.doesNotMatch(await says("today", /New is better/), /Choose one/);
+  await says(`models/${ids[0]}`, /From the test “Cards”: New is better/);
   await says(`tests/${id}`, /New is better/, /New is of the family loans, so it cannot become the champion of cards/);
   await api("PUT", `v1/algorithm-models/${ids[1]}`, { family: "cards" });
   await page.reload();
   await says("", /Make New the champion/);
+  await api("POST", `v1/algorithm-models/${ids[1]}/reset-learning`);
+  await page.reload();
+  assert.doesNotMatch(await says("", /Not decided: New was reset or restored/), /you may stop|Make New the champion/);
+  await says(`models/${ids[1]}`);
+  await click("Make champion");
+  await says("", /New was reset or restored on \d+ \w+, after most answers of its test\./);
+});
+
+state("a test without noes says that impressions do not count", async ({ api, says }) => {
+  const { id } = await experiment(api, { Old: 100, New: 100, Same: 100 }, 30);
+  await says(`tests/${id}`, /Not decided: no answer was a no[^]*Impressions do not count/);
 });
 
 state("a test has no loser where late answers could change that", async ({ api, says }) => {

@@ -29,7 +29,7 @@ export const amount = (n: number | null | undefined): string =>
 
 /** fee 95, kind premium */
 export const pairs = (attributes: object): string =>
-  Object.entries(attributes).map(([name, v]) => `${field(name)} ${typeof v === "number" ? Number(v.toFixed(4)) : v}`).join(", ");
+  [...new Set(Object.entries(attributes).map(([name, v]) => `${field(name)} ${typeof v === "number" ? Number(v.toFixed(4)) : v}`))].join(", ");
 
 export const plural = (n: number, one: string, many = one + "s"): string => `${num(n)} ${n === 1 ? one : many}`;
 

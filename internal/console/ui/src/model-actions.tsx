@@ -144,7 +144,7 @@ function objection(test: any, results: any, modelId: string): string {
 
 /** The verdict of a test. The share of yes alone misses values and late answers. */
 export function Tested({ test }: { test: any }) {
-  const results = useGet<any>(resultsOf(test.id)).data, names = useNames(test.family);
+  const results = useGet<any>(resultsOf(test.id)).data, names = useNames(); // a challenger may be of another family
   if (!results) return null;
   const verdict = conclusion(test, results, names);
   return <p class="why">From the test “<a href={`#/tests/${test.id}`}>{test.name}</a>”: <strong>{verdict.answer}.</strong> {verdict.text}</p>;

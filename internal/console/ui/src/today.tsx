@@ -191,7 +191,7 @@ function Rows(props: RowsProps) {
           <td class="n">{num(o.responses)}{contacts(o) > o.responses && <small> of {num(contacts(o))} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
           <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) ? "" : tone(o, offers, base.of(o))} />}
-            <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, its channels have ${pct(base.of(o))}`}</span></td>
+            <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, compared with ${pct(base.of(o))}`}</span></td>
           {values && <Fragment>
             <td class="n"><input type="number" step="any" min="0" aria-label={`Value of a yes to ${o.name}`} value={values.get(o.offerId) ?? ""} onInput={(e) => setValues(new Map(values).set(o.offerId, e.currentTarget.value))} /></td>
             <td class="n strong">{o.rate != null && worth(o) != null ? <Fragment>{amount(o.rate * worth(o)!)}<small class="below">{range(o, offers).map((r) => amount(r * worth(o)!)).join(" to ")}</small></Fragment> : "–"}</td>
@@ -308,13 +308,13 @@ function ofOptimization(o: any, results: any): Need[] {
   return [{ mark: wrong ? "warning" : "decide", title: o.name, text: `${failed ? "Its last training failed. " : ""}${v.answer}. ${v.text}`, link: `#/tests/${o.id}`, action: v.decided ? "Decide" : "See the test" }];
 }
 
-/** A family without a champion answers only while it has an open test. */
+/** A family without a champion answers only while it has an open test. One that is there for the test of another family need not answer. */
 function ofFamily(f: any, experiments: any[]): Need[] {
   const tests = experiments.filter((e) => e.family === f.family && e.startedAt), members: any[] = f.members.filter((m: any) => m.registryStatus !== "archived");
   if (f.champion || !members.length || openTest(f.family, tests)) return [];
   const need = { title: f.family, action: "Choose one" };
   if (tests.length) return [{ ...need, mark: "critical", link: "#/models", text: "Its test has ended and it has no champion: requests to the family get an error and no score." }];
-  const challenger = members.find((m) => m.registryStatus === "challenger");
+  const challenger = members.find((m) => m.registryStatus === "challenger" && !experiments.some((e) => e.startedAt && challenges(e, m.modelId)));
   return challenger ? [{ ...need, mark: "warning", link: `#/models/${challenger.modelId}`, text: "The family has challengers and no champion: nobody can ask it for a score." }] : [];
 }
 

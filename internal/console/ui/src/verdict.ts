@@ -63,6 +63,7 @@ export function isWorse(r: any, modelId: string): boolean {
 export function against(e: any, r: any, modelId: string): string {
   const v = resultOf(r, modelId);
   if (!v) return "";
+  if (v.resetAt && agreed(v) >= 0) return `was reset or restored on ${day(v.resetAt)}, after most answers of its test`;
   if (v.daysWarning?.rival.variant === v.variant) return `is behind in its ${isOpen(e) ? "" : "last "}test, but some days put that in doubt`;
   if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
   return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
@@ -121,6 +122,13 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
         (turned.length ? ` Some days put the result of ${list(turned.map(name))} in doubt.` : "") + yesesOnly,
     };
   }
+  const reset = challengers.filter((v: any) => v.resetAt && !v.anytime.conclusive && !(e.endedAt && Date.parse(e.endedAt) < Date.parse(v.resetAt)));
+  if (reset.length) {
+    return {
+      answer: `Not decided: ${list(reset.map(name))} ${reset.length > 1 ? "were" : "was"} reset or restored`, decided: false, broken: isOpen(e), harmful: lost.length > 0,
+      text: `Most answers are from before that, so they say little about what customers get now.${others(mixed)}${over ? "" : " Start a new test."}`,
+    };
+  }
   if (turned.length) {
     const w = turned[0].daysWarning, said = inDoubt(w, r.days ?? [], (variant) => name(r.variants.find((v: any) => v.variant === variant)));
     return { answer: said.answer, text: said.text + (over ? "" : " If this stays, start a new test.") + others(mixed), decided: false, broken: isOpen(e), harmful: lost.length > 0 };
@@ -146,6 +154,9 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
       text: `${list(lost.map((v: any) => pct(v.rate)))} accepted against the champion's ${pct(champion?.rate)}: more than chance explains. ${are(challengers.filter((v: any) => !lost.includes(v)))} not decided.` + yesesOnly +
         (over ? "" : " End the test. To go on with the others, start a new one with “praetor experiments create”."),
     };
+  }
+  if (r.variants.every((v: any) => v.positives === v.samples && !v.open) && r.variants.some((v: any) => v.samples >= 30)) {
+    return { answer: "Not decided: no answer was a no", text: "Impressions do not count in a test. Record the noes too, or let the models learn silence as a no. Then start a new test.", decided: false, broken: isOpen(e) };
   }
   if (r.answers?.warning) {
     return { answer: "Not decided: one variant has more than its share of the answers", text: "If answers of the others get lost, or only their noes, or if it gets answers from outside the test, repair that and start a new test. If its customers just answer more often, let it run.", decided: false, broken: !over };

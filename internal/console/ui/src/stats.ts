@@ -39,8 +39,8 @@ export function apart(all: { mean: number; lower: number; upper: number }[]): bo
 
 export interface Count { responses: number; positives: number; impressions?: number; contacts?: number; designEffect?: number }
 
-/** What a rate is of. The API counts the contacts of offers channel by channel; other counts have only answers. */
-export const contacts = (c: Count): number => Math.max(c.contacts ?? c.responses, 0);
+/** What a rate is of. The API counts the contacts of offers channel by channel; older nodes and other counts have no `contacts`. */
+export const contacts = (c: Count): number => Math.max(c.contacts ?? Math.max(c.responses, c.impressions ?? 0), 0);
 
 /** Wilson's interval of a count's share. Where customers return, the contacts are worth fewer independent ones. */
 export function interval(c: Count, z = z95): [number, number] {

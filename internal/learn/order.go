@@ -3,47 +3,165 @@ package learn
 import (
 	"cmp"
 	"container/heap"
+	"math"
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/hash"
 )
 
-// maxHeld bounds the memory of InOrderOfDecisions, about 60 MB. With more outcomes in one
-// reward window the order is less exact.
-const maxHeld = 1 << 17
+const (
+	// maxHeld bounds the memory of a Timeline, about 60 MB.
+	maxHeld = 1 << 17
 
-// InOrderOfDecisions passes outcomes in the order of their decisions, for learners to which
-// the newest count most. The log has the silence of a decision one window after it was made,
-// and answers sooner: in its order, a history would end with refusals alone. So outcomes are
-// held until those of earlier decisions are there.
-func InOrderOfDecisions(scan ScanOutcomes, windowOf func(*decision.Outcome) decision.Time) ScanOutcomes {
-	const late = 16 // silence is recorded that part of a window late at most
-	return func(f func(*decision.Outcome) error) error {
-		var all held
-		now, longest := int64(0), decision.Time(0)
-		err := scan(func(o *decision.Outcome) error {
-			window := windowOf(o)
-			now, longest = max(now, o.At), max(longest, window)
-			heap.Push(&all, heldOutcome{decidedAt(o, window), o.Clone()})
-			for len(all) > maxHeld || len(all) > 0 && all[0].decided+int64(longest+longest/late) <= now {
-				if err := f(heap.Pop(&all).(heldOutcome).Outcome); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-		for err == nil && len(all) > 0 {
-			err = f(heap.Pop(&all).(heldOutcome).Outcome)
-		}
-		return err
+	// Outcomes without a timestamp get the time of their request. Requests with minBulk outcomes
+	// or more that follow each other within bulkPause are one table, whose times say nothing.
+	minBulk   = 100
+	bulkPause = 10_000 // milliseconds
+
+	// A run of successes is a batch if chance makes one that long in less than this share of all
+	// histories with the same rate. Even 5 in a row mislead a bandit that has seen few.
+	runChance = 1e-4
+)
+
+// Timeline passes labelled outcomes on in the order of their decisions, for learners to which the
+// newest count most. The log has another order: silence comes a window late, and a table comes as it
+// was sorted. The newest maxHeld outcomes always come last and in order. An older one that is more
+// than maxHeld places late in the log is passed on late.
+type Timeline struct {
+	Spec *Spec
+	// Window returns the reward window of an outcome's decision.
+	Window func(*decision.Outcome) decision.Time
+	Next   func(*decision.Outcome) error
+	// Mix is for a learner that ends too high after a few successes in a row. Outcomes then come in a
+	// random order, the same each time, where their times do not tell the order: among the decisions
+	// of one second or date, within a table without timestamps, and up to the last batch of successes.
+	Mix bool
+
+	held            held
+	rows, positives int
+	request         []heldOutcome // the latest outcomes with one time, while they are fewer than minBulk
+	table           table
+}
+
+// table is the latest run of large requests.
+type table struct {
+	first, last int64 // the times of its first and its latest request
+	open        bool  // no smaller request has followed; the first that does is its rest
+}
+
+func (t *table) near(at int64) bool { return t.last != 0 && max(at-t.last, t.last-at) <= bulkPause }
+
+// Add takes an outcome.
+func (t *Timeline) Add(o *decision.Outcome) error {
+	positive, _, ok := t.Spec.Label(o)
+	if !ok {
+		return nil
 	}
+	if t.rows++; positive {
+		t.positives++
+	}
+	h := heldOutcome{at: decidedAt(o, t.Window(o)), positive: positive, Outcome: o.Clone()}
+	switch {
+	case !t.Mix:
+		return t.hold(h)
+	case o.Joined:
+		return t.hold(h.mixedAt(h.at / 1000 * 1000))
+	}
+	return t.addReported(h)
+}
+
+// addReported gives all outcomes of a table without timestamps the time of its first request.
+func (t *Timeline) addReported(h heldOutcome) error {
+	if t.table.last != 0 && h.at == t.table.last {
+		return t.hold(h.mixedAt(t.table.first))
+	}
+	if len(t.request) > 0 && t.request[0].at != h.at {
+		if err := t.endRequest(); err != nil {
+			return err
+		}
+	}
+	if t.request = append(t.request, h); len(t.request) < minBulk {
+		return nil
+	}
+	if !t.table.near(h.at) {
+		t.table.first = h.at
+	}
+	t.table.last, t.table.open = h.at, true
+	return t.endRequest()
+}
+
+func (t *Timeline) endRequest() error {
+	for _, h := range t.request {
+		if t.table.open && t.table.near(h.at) {
+			h = h.mixedAt(t.table.first)
+		} else if h.at%1000 == 0 { // a timestamp of the client's, such as a date
+			h = h.mixedAt(h.at)
+		}
+		if err := t.hold(h); err != nil {
+			return err
+		}
+	}
+	t.request, t.table.open = t.request[:0], len(t.request) >= minBulk
+	return nil
+}
+
+// hold adds an outcome to those that are held, and passes on the oldest if they are too many.
+func (t *Timeline) hold(h heldOutcome) error {
+	if len(t.held) < maxHeld {
+		if t.held = append(t.held, h); len(t.held) == maxHeld {
+			heap.Init(&t.held)
+		}
+		return nil
+	}
+	if t.held[0].compare(h) < 0 {
+		h, t.held[0] = t.held[0], h
+		heap.Fix(&t.held, 0)
+	}
+	return t.Next(h.Outcome)
+}
+
+// Flush passes on what is held. It returns how many outcomes it mixed because of a batch.
+func (t *Timeline) Flush() (mixed int, err error) {
+	if err := t.endRequest(); err != nil {
+		return 0, err
+	}
+	slices.SortFunc(t.held, heldOutcome.compare)
+	if t.Mix {
+		mixed = t.endOfBatches()
+		slices.SortStableFunc(t.held[:mixed], func(a, b heldOutcome) int { return cmp.Compare(lotOf(a.Outcome), lotOf(b.Outcome)) })
+	}
+	for _, h := range t.held {
+		if err := t.Next(h.Outcome); err != nil {
+			return 0, err
+		}
+	}
+	return mixed, nil
+}
+
+// endOfBatches returns the place after the last batch of successes and the failures that follow it
+// directly; 0 if there is no batch. The failures that belong to a batch may be anywhere before that.
+func (t *Timeline) endOfBatches() (end int) {
+	if t.positives == t.rows {
+		return 0
+	}
+	batch := math.Log(runChance/float64(t.rows)) / math.Log(float64(t.positives)/float64(t.rows))
+	run := 0
+	for i, h := range t.held {
+		if run++; !h.positive {
+			run = 0
+		}
+		if float64(run) >= batch || !h.positive && end > 0 && end == i {
+			end = i + 1
+		}
+	}
+	return end
 }
 
 // decidedAt is when an outcome's decision was made. The engine's id has the second; later answers are
 // spread over it.
 func decidedAt(o *decision.Outcome, window decision.Time) int64 {
-	if o.Type == decision.NoResponse {
+	if o.Type == decision.NoResponse && o.Joined {
 		at := o.At - int64(window)
 		if second, ok := o.DecidedAt(); !ok || int64(second) == at/1000*1000 { // else it had another window
 			return at
@@ -60,62 +178,44 @@ func decidedAt(o *decision.Outcome, window decision.Time) int64 {
 	return o.At
 }
 
-// held is a heap of outcomes by the time of their decisions.
-type held []heldOutcome
-
+// heldOutcome has its place in the order: by time, by lot, by id.
 type heldOutcome struct {
-	decided int64
+	at       int64
+	lot      uint64
+	positive bool
 	*decision.Outcome
 }
 
-func (h held) Len() int { return len(h) }
-func (h held) Less(i, j int) bool {
-	if h[i].decided != h[j].decided {
-		return h[i].decided < h[j].decided
-	}
-	return h[i].ID.Less(h[j].ID)
+// mixedAt returns the outcome at a random place among those of a time.
+func (a heldOutcome) mixedAt(at int64) heldOutcome {
+	a.at, a.lot = at, lotOf(a.Outcome)
+	return a
 }
-func (h held) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
-func (h *held) Push(x any)   { *h = append(*h, x.(heldOutcome)) }
+
+// lotOf is a number that has nothing to do with which rows are held out.
+func lotOf(o *decision.Outcome) uint64 { return hash.Murmur(o.ID.Hash()) }
+
+func (a heldOutcome) compare(b heldOutcome) int {
+	if c := cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.lot, b.lot)); c != 0 {
+		return c
+	}
+	return compareIDs(a.ID, b.ID)
+}
+
+func compareIDs(a, b decision.InteractionID) int {
+	return cmp.Or(cmp.Compare(a.Index, b.Index), cmp.Compare(a.Seq, b.Seq))
+}
+
+// held is a heap once it is full. Its length does not change then.
+type held []heldOutcome
+
+func (h held) Len() int           { return len(h) }
+func (h held) Less(i, j int) bool { return h[i].compare(h[j]) < 0 }
+func (h held) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *held) Push(x any)        { *h = append(*h, x.(heldOutcome)) }
 func (h *held) Pop() any {
 	last := len(*h) - 1
 	x := (*h)[last]
-	(*h)[last] = heldOutcome{}
 	*h = (*h)[:last]
 	return x
-}
-
-// Mix passes outcomes on in a random order, the same each time. A learner that takes one outcome
-// after the other ends too high after a history that ends with successes alone, such as a file
-// that is sorted by its answers. Beyond maxHeld outcomes only those are mixed that are that close.
-type Mix struct {
-	Next func(*decision.Outcome) error
-	held []*decision.Outcome
-}
-
-// Add takes an outcome.
-func (m *Mix) Add(o *decision.Outcome) error {
-	if len(m.held) < maxHeld {
-		m.held = append(m.held, o.Clone())
-		return nil
-	}
-	i := shuffled(o) % maxHeld
-	next := m.held[i]
-	m.held[i] = o.Clone()
-	return m.Next(next)
-}
-
-// shuffled is a number that has nothing to do with which rows are held out.
-func shuffled(o *decision.Outcome) uint64 { return hash.Murmur(o.ID.Hash()) }
-
-// Flush passes on what Add holds.
-func (m *Mix) Flush() error {
-	slices.SortStableFunc(m.held, func(a, b *decision.Outcome) int { return cmp.Compare(shuffled(a), shuffled(b)) })
-	for _, o := range m.held {
-		if err := m.Next(o); err != nil {
-			return err
-		}
-	}
-	m.held = nil
-	return nil
 }

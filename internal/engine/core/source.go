@@ -30,9 +30,12 @@ type Source struct {
 	Outcomes func(ctx context.Context, f func(*decision.Outcome) error) error
 	// ByCustomer holds out whole customers.
 	ByCustomer bool
+	// AnyOrder saves the work of ordering the examples by time.
+	AnyOrder bool
 
 	unjoined, ignoredSilence atomic.Int64
 	answers                  atomic.Int64 // labels of remembered decisions
+	mixed                    atomic.Int64 // rows up to the last batch of successes
 }
 
 // Describe adds to a training's metrics how its rows were held out, and what the last scan left out.
@@ -41,6 +44,10 @@ func (s *Source) Describe(m *learn.Metrics) {
 	if n := s.answers.Load(); n > 0 && !s.Spec.Reward.Silence && m.IgnoredSilence == 0 {
 		m.Warnings = append(m.Warnings, fmt.Sprintf("the training has %d reported answers to decisions, and no decisions without an answer: "+
 			`unless you report every refusal, its rates are too high; set learningConfig.reward.silence to "negative" and train on decisions from then on`, n))
+	}
+	if n := s.mixed.Load(); n > 0 {
+		m.Warnings = append(m.Warnings, fmt.Sprintf("the history has more successes in a row than chance explains, as after a file of clicks: %d rows up to there were learned in a random order, "+
+			"so the model does not follow drift within them; send such outcomes with their decisionId, or with the timestamp of the offer", n))
 	}
 	if m.Evaluation == learn.EvaluationHoldout {
 		if m.HeldOutBy = learn.ByRow; s.ByCustomer {
@@ -84,10 +91,6 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 		}
 		return s.Machine.History.ScanFrom(ctx, s.Ordinal, s.After, s.Through, admitted)
 	}
-	mixes := s.At != 0 && s.Spec.Type == decision.ContextualBandit
-	if t, ok := types.Of(s.Spec.Type); s.At != 0 && !mixes && ok && t.Learns(s.Spec) && s.Spec.Reward.Silence {
-		scan = learn.InOrderOfDecisions(scan, window)
-	}
 	example := func(o *decision.Outcome) error {
 		if !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
 			return nil
@@ -97,14 +100,16 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 		}
 		return f(&ex)
 	}
-	if !mixes {
+	if t, ok := types.Of(s.Spec.Type); s.At == 0 || s.AnyOrder || !ok || !t.Learns(s.Spec) {
 		return s.Spec.JoinImpressions(scan, s.impressionTypes(), example)
 	}
-	mix := learn.Mix{Next: example}
-	if err := s.Spec.JoinImpressions(scan, s.impressionTypes(), mix.Add); err != nil {
+	timeline := learn.Timeline{Spec: s.Spec, Window: window, Next: example, Mix: s.Spec.Type == decision.ContextualBandit}
+	if err := s.Spec.JoinImpressions(scan, s.impressionTypes(), timeline.Add); err != nil {
 		return err
 	}
-	return mix.Flush()
+	mixed, err := timeline.Flush()
+	s.mixed.Store(int64(mixed))
+	return err
 }
 
 // incomplete returns whether an outcome's decision is still open, or was open when its node crashed.

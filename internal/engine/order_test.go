@@ -1,0 +1,73 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/outcomes"
+	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/scoring"
+)
+
+// pastAnswers are answers to the offers a and b in turn, an hour apart, the oldest first.
+func pastAnswers(count, customers int, rate func(i int, offer string) float64) []machine.OutcomeInput {
+	rng := rand.New(rand.NewPCG(1, 2))
+	all := make([]machine.OutcomeInput, count)
+	for i := range all {
+		all[i] = outcome("dismiss", fmt.Sprint("c", rng.IntN(customers)), []string{"a", "b"}[i%2])
+		if rng.Float64() < rate(i, all[i].OfferID) {
+			all[i].Type = "accept"
+		}
+		all[i].At = int64(i+1) * 3_600_000
+	}
+	return all
+}
+
+// tableOrders are the orders in which tables come.
+var tableOrders = map[string]func(a, b machine.OutcomeInput) int{
+	"oldest first":   func(a, b machine.OutcomeInput) int { return cmp.Compare(a.At, b.At) },
+	"newest first":   func(a, b machine.OutcomeInput) int { return cmp.Compare(b.At, a.At) },
+	"refusals first": func(a, b machine.OutcomeInput) int { return cmp.Compare(b.Type, a.Type) },
+}
+
+// withTable starts a node and records a table in one of tableOrders.
+func withTable(t *testing.T, table []machine.OutcomeInput, order string) *node {
+	t.Helper()
+	n := fresh(t, quick)
+	for part := range slices.Chunk(slices.SortedStableFunc(slices.Values(table), tableOrders[order]), outcomes.MaxOutcomes) {
+		n.record(part...)
+	}
+	return n
+}
+
+// The offer a fell from 0.5 to 0.02, and b stays at 0.2.
+func TestTrainingFollowsDrift(t *testing.T) {
+	table := pastAnswers(3000, 3000, func(i int, offer string) float64 {
+		switch {
+		case offer == "b":
+			return 0.2
+		case i < 1300:
+			return 0.5
+		}
+		return 0.02
+	})
+	for _, order := range []string{"newest first", "refusals first"} {
+		n := withTable(t, table, order)
+		for _, kind := range []decision.ModelType{decision.ContextualBandit, decision.OnlineLearner} {
+			m := n.model(string(kind), kind)
+			warnings := n.train(m.ID).Metrics.Warnings
+			rate := func(offer string) float64 {
+				a := n.answer(scoring.Request{ModelID: m.ID, Row: table[0].Attributes, Offer: scoring.Offer{ID: offer}})
+				return cmp.Or(a.Expected, a.Result.Score)
+			}
+			a, b := rate("a"), rate("b")
+			if t.Logf("%s, %s: a has %.3f and b %.3f", order, kind, a, b); a >= b || len(warnings) > 0 {
+				t.Errorf("want b ahead and no warning, got %q", warnings)
+			}
+		}
+	}
+}

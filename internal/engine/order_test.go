@@ -3,12 +3,15 @@ package engine
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
+	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
@@ -68,6 +71,35 @@ func TestTrainingFollowsDrift(t *testing.T) {
 			if t.Logf("%s, %s: a has %.3f and b %.3f", order, kind, a, b); a >= b || len(warnings) > 0 {
 				t.Errorf("want b ahead and no warning, got %q", warnings)
 			}
+		}
+	}
+}
+
+// A row's interaction features are those of its time, in whatever order the rows came.
+func TestInteractionFeaturesOfAnImportInAnyOrder(t *testing.T) {
+	table := pastAnswers(1500, 150, func(int, string) float64 { return 0.15 })
+	for i := range len(table) / 7 {
+		table[7*i].Type = "impression"
+	}
+	var want map[int64]decision.Row
+	for _, order := range []string{"oldest first", "newest first", "refusals first"} {
+		n := withTable(t, table, order)
+		m := n.model("m", decision.LogisticRegression, "interactionFeatures", `{"features":["impressions","positives","negatives","daysSinceContact"]}`)
+		got := map[int64]decision.Row{}
+		if err := n.source(m, now()).Scan(n.ctx, func(ex *learn.Example) error {
+			got[ex.At] = ex.Row.Clone()
+			return nil
+		}); err != nil {
+			t.Fatal(err)
+		}
+		if want == nil {
+			want = got
+		}
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: the rows differ from those of an import in the order of time", order)
+		}
+		if auc := n.train(m.ID).Metrics.AUC; math.Abs(auc-0.5) > 0.2 {
+			t.Errorf("%s: the AUC of noise is %.3f", order, auc)
 		}
 	}
 }

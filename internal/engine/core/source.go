@@ -36,6 +36,7 @@ type Source struct {
 	unjoined, ignoredSilence atomic.Int64
 	answers                  atomic.Int64 // labels of remembered decisions
 	mixed                    atomic.Int64 // rows up to the last batch of successes
+	pasts                    atomic.Pointer[learn.Pasts]
 }
 
 // Describe adds to a training's metrics how its rows were held out, and what the last scan left out.
@@ -58,6 +59,10 @@ func (s *Source) Describe(m *learn.Metrics) {
 
 // Scan implements learn.Source.
 func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
+	pasts, err := s.Pasts(ctx)
+	if err != nil {
+		return err
+	}
 	var ex learn.Example
 	var scratch decision.Row
 	window := s.windows()
@@ -84,12 +89,10 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 					answers++
 				}
 			}
+			pasts.Correct(o)
 			return f(o)
 		}
-		if s.Outcomes != nil {
-			return s.Outcomes(ctx, admitted)
-		}
-		return s.Machine.History.ScanFrom(ctx, s.Ordinal, s.After, s.Through, admitted)
+		return s.each(ctx, admitted)
 	}
 	example := func(o *decision.Outcome) error {
 		if !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
@@ -110,6 +113,29 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	mixed, err := timeline.Flush()
 	s.mixed.Store(int64(mixed))
 	return err
+}
+
+// each passes all outcomes to f, whichever model learns from them.
+func (s *Source) each(ctx context.Context, f func(*decision.Outcome) error) error {
+	if s.Outcomes != nil {
+		return s.Outcomes(ctx, f)
+	}
+	return s.Machine.History.ScanFrom(ctx, s.Ordinal, s.After, s.Through, f)
+}
+
+// Pasts returns the corrections of the interaction features of a training. The first call finds them.
+func (s *Source) Pasts(ctx context.Context) (learn.Pasts, error) {
+	if s.At == 0 || len(s.Spec.InteractionInputs) == 0 {
+		return nil, nil
+	}
+	if found := s.pasts.Load(); found != nil {
+		return *found, nil
+	}
+	found, err := learn.FindPasts(func(f func(*decision.Outcome) error) error { return s.each(ctx, f) }, s.impressionTypes())
+	if err == nil {
+		s.pasts.Store(&found)
+	}
+	return found, err
 }
 
 // incomplete returns whether an outcome's decision is still open, or was open when its node crashed.

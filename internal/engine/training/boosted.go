@@ -61,8 +61,14 @@ func (s *Training) trainBoosted(ctx context.Context, spec learn.Spec, src learn.
 	g := growth{Training: s, enc: enc, src: src, params: params}
 	// Learning from silence joins impressions with answers that may be in other files.
 	if l, ok := src.(lakeSource); ok && worker.ReadsLake() && !spec.Reward.Silence {
-		g.files = l.from.Parts()
-		g.order = lakerows.Order{Through: l.from.Through, ModelID: l.ModelID, Spec: spec, Columns: enc.Columns(), ByCustomer: l.ByCustomer}
+		pasts, err := l.Pasts(ctx)
+		if err != nil {
+			return learn.Trained{}, err
+		}
+		if len(pasts) == 0 { // else the files have wrong interaction features
+			g.files = l.from.Parts()
+			g.order = lakerows.Order{Through: l.from.Through, ModelID: l.ModelID, Spec: spec, Columns: enc.Columns(), ByCustomer: l.ByCustomer}
+		}
 	}
 	var measured []byte
 	if enc.HeldOut() {

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -100,6 +101,21 @@ func TestInteractionFeaturesOfAnImportInAnyOrder(t *testing.T) {
 		}
 		if auc := n.train(m.ID).Metrics.AUC; math.Abs(auc-0.5) > 0.2 {
 			t.Errorf("%s: the AUC of noise is %.3f", order, auc)
+		}
+	}
+}
+
+// An imported model knows the offer by an attribute. Rankings bring it, and a recorded table may not.
+func TestTrainingWarnsOfAnOfferAttributeInSomeRows(t *testing.T) {
+	for order, without := range map[string]int{"oldest first": 0, "newest first": 150} {
+		table := pastAnswers(300, 300, func(int, string) float64 { return 0.3 })
+		for i := without; i < len(table); i++ {
+			table[i].OfferAttributes = decision.Row{{Name: "product", Text: table[i].OfferID, Kind: decision.Text}}
+		}
+		n := withTable(t, table, order)
+		got := strings.Join(n.train(n.model("m", decision.LogisticRegression).ID).Metrics.Warnings, "")
+		if without == 0 && got != "" || without > 0 && !strings.Contains(got, `"product" has the offer's id in 150 rows and is missing in 150`) {
+			t.Errorf("%d rows lack the attribute, and the training warns %q", without, got)
 		}
 	}
 }

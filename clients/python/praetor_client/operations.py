@@ -292,7 +292,8 @@ def record(
     """Records a row as an outcome: "accept" where `target` is `positive`, else "dismiss".
 
     customer names the column of customers; without it each row is one. offer names
-    that of offers, as in score_frame. Other columns are attributes. With `model`, that model's family alone learns.
+    that of offers, which is then no attribute; for a model that knows the offer by its column, copy that
+    to a column `offerId` instead. Other columns are attributes. With `model`, that model's family alone learns.
     time names the column that says when each row happened, in UTC unless it has a zone. Without it that is now.
 
     key names the import, for undo_import. A second run sends only the rows that the

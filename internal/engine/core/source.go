@@ -37,6 +37,7 @@ type Source struct {
 	answers                  atomic.Int64 // labels of remembered decisions
 	mixed                    atomic.Int64 // rows up to the last batch of successes
 	pasts                    atomic.Pointer[learn.Pasts]
+	offerName                atomic.Pointer[offerName]
 }
 
 // Describe adds to a training's metrics how its rows were held out, and what the last scan left out.
@@ -50,6 +51,7 @@ func (s *Source) Describe(m *learn.Metrics) {
 		m.Warnings = append(m.Warnings, fmt.Sprintf("the history has more successes in a row than chance explains, as after a file of clicks: %d rows up to there were learned in a random order, "+
 			"so the model does not follow drift within them; send such outcomes with their decisionId, or with the timestamp of the offer", n))
 	}
+	m.Warnings = append(m.Warnings, s.offerName.Load().warnings(s.Spec)...)
 	if m.Evaluation == learn.EvaluationHoldout {
 		if m.HeldOutBy = learn.ByRow; s.ByCustomer {
 			m.HeldOutBy = learn.ByCustomer
@@ -94,10 +96,13 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 		}
 		return s.each(ctx, admitted)
 	}
+	var name offerName
+	defer s.offerName.Store(&name)
 	example := func(o *decision.Outcome) error {
 		if !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
 			return nil
 		}
+		name.count(o)
 		if s.ByCustomer {
 			ex.KeepWithCustomer()
 		}

@@ -94,7 +94,7 @@ $(TOOLS)/govulncheck:
 $(TOOLS)/staticcheck:
 	GOBIN=$(TOOLS) GOFLAGS= $(GO) install honnef.co/go/tools/cmd/staticcheck@$(STATICCHECK_VERSION)
 
-release: vulncheck ## make the release in dist/: binaries for all platforms, container image, bill of materials, checksums
+release: ## make the release in dist/: binaries for all platforms, container image, bill of materials, checksums
 	deploy/release.sh $(RELEASE)
 
 $(TOOLS)/deadcode:

@@ -75,9 +75,12 @@ func applyMoveTenant(m *Machine, ctx *entryContext, _ string, c command.MoveTena
 	return t.Tenant, err
 }
 
+// levelMoveRaises is the level from which the pieces of a tenant raise the level of the settings to theirs.
+const levelMoveRaises = 13
+
 // applyImportTenant takes pieces of a tenant: after "id" or "id/attempt", and the position up to
 // which its log was when they were read. Without an attempt the first make the tenant.
-func applyImportTenant(m *Machine, ctx *entryContext, _ *command.Header, payload string) (any, error) {
+func applyImportTenant(m *Machine, ctx *entryContext, h *command.Header, payload string) (any, error) {
 	id, position, pieces, err := state.ReadPieces(payload)
 	if err != nil {
 		return nil, decision.Errorf(decision.KindBadRequest, "the pieces of a tenant cannot be read: %v", err)
@@ -94,6 +97,13 @@ func applyImportTenant(m *Machine, ctx *entryContext, _ *command.Header, payload
 		return nil, decision.Errorf(decision.KindConflict, "another move of tenant %q has taken over, or this one was undone", id)
 	case t.Place != catalogue.Arriving:
 		return nil, decision.Errorf(decision.KindConflict, "tenant %q exists already", id)
+	}
+	// The tenant may have state of the command's level, which the rules of a lower level would damage.
+	// The command has ended the rollback window already, so the settings need not wait for its end.
+	if s := m.Catalogue.Settings(); h.Level >= levelMoveRaises && s.Level < h.Level {
+		s.Level = h.Level
+		m.Catalogue.SetSettings(s)
+		m.refreshExperiments()
 	}
 	if position > ctx.index {
 		m.Catalogue.Lead += position - ctx.index

@@ -282,3 +282,26 @@ func TestUndoneMoveDoesNotStopTheLake(t *testing.T) {
 		t.Error("the lake waits for a removal of the tenant")
 	}
 }
+
+// A cell in its rollback window has the level of the move before the tenant enters: with the level
+// before, it would count again the silence that the tenant has counted provisionally.
+func TestMoveRaisesTheLevel(t *testing.T) {
+	here := cell(t, 0, func(s *catalogue.Settings) { s.Level = command.LevelMoves })
+	here.withMover()
+	there := cell(t, 0, func(s *catalogue.Settings) { s.Level = command.LevelMoves - 1 })
+	before := there.m.Catalogue.Settings()
+	want := before
+	want.Level = command.LevelMoves
+
+	// The log of an older build gives the state that it gave there.
+	old := command.Header{Kind: command.KindImportTenant, Level: 12}
+	there.apply(string(binary.AppendUvarint(wire.AppendString(command.AppendHeader(nil, &old), "old"), 1)))
+	if _, arrived := there.m.Catalogue.Tenant("old"); !arrived || there.m.Catalogue.Settings() != before {
+		t.Errorf("after a move of level 12: arrived %v, settings %+v, want %+v", arrived, there.m.Catalogue.Settings(), before)
+	}
+
+	there.importTenant(here, "mv", 0, false)
+	if got := there.m.Catalogue.Settings(); got != want {
+		t.Errorf("the settings before the tenant enters = %+v, want %+v", got, want)
+	}
+}

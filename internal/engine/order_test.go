@@ -119,3 +119,39 @@ func TestTrainingWarnsOfAnOfferAttributeInSomeRows(t *testing.T) {
 		}
 	}
 }
+
+func TestTrainingWarnsOfAnswersThatItLeavesOut(t *testing.T) {
+	const hour = 3_600_000
+	type row struct {
+		outcome, offer string
+		hours          int64
+	}
+	f := func(name string, ids bool, want string, rows ...row) {
+		t.Helper()
+		var table []machine.OutcomeInput
+		for i := range 100 {
+			all := append([]row{{"impression", "c", 0}, {"accept", "c", 0}}[:1+i%2], rows...)
+			for _, r := range all {
+				o := outcome(r.outcome, fmt.Sprint("c", i), r.offer)
+				if o.At = (int64(i) + 100 + r.hours) * hour; ids {
+					o.DecisionID = fmt.Sprint("d", i, r.offer == "c")
+				}
+				table = append(table, o)
+			}
+		}
+		n := withTable(t, table, "oldest first")
+		all := n.train(n.model("m", decision.ContextualBandit).ID).Metrics.Warnings
+		got := strings.Join(slices.DeleteFunc(all, func(w string) bool { return !strings.Contains(w, "left out") }), "")
+		if want == "" && got != "" || !strings.Contains(got, want) {
+			t.Errorf("%s, ids %v: the training warns %q, want %q", name, ids, got, want)
+		}
+	}
+	shown := row{"impression", "a", 0}
+	for _, ids := range []bool{true, false} {
+		f("late", ids, `100 of 150 successes (of the offer "a", 100 of 100)`, shown, row{"accept", "a", 5})
+		f("a second success", ids, "", shown, row{"click", "a", 0}, row{"accept", "a", 5}, row{"impression", "a", 7})
+	}
+	f("early", false, "before their impression", shown, row{"accept", "a", -5})
+	f("early", true, "", shown, row{"accept", "a", -5})
+	f("a page", true, "100 answers", row{"dismiss", "a", 0}, row{"accept", "b", 0})
+}

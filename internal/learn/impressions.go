@@ -16,16 +16,21 @@ type ScanOutcomes func(f func(*decision.Outcome) error) error
 // decisions of the engine, so that it is learned at its true rates. An impression without
 // an answer within the window is passed on as no response. An answer belongs to the
 // impression of its offer with the same decision id or, without one, the same customer. One
-// without attributes of its own takes those of its impression. Answers that come too late,
+// without attributes of its own takes those of its impression. Each takes the time and the
+// customer's history of its impression, as silence does. Answers that come too late,
 // or twice, teach nothing; those of offers of which no impression is known are passed on as
-// they are. Each impression of a page has its own label.
+// they are. Each impression of a page has its own label. What is left out is counted in dropped.
 //
-// The log may be in any order: it is read three times. Each answer takes some 30 bytes until the end.
-func (s *Spec) JoinImpressions(scan ScanOutcomes, impression func(outcomeType string) bool, f func(*decision.Outcome) error) error {
+// The log may be in any order: it is read three times. Each answer takes some 70 bytes until the end.
+func (s *Spec) JoinImpressions(scan ScanOutcomes, impression func(outcomeType string) bool, dropped *Dropped, pass func(*decision.Outcome) error) error {
+	f := func(o *decision.Outcome) error {
+		dropped.count(s, o)
+		return pass(o)
+	}
 	if !s.Reward.Silence {
 		return scan(f)
 	}
-	j := impressionJoin{spec: s, seed: maphash.MakeSeed(), answers: map[uint64]*answers{}, first: map[uint64]*answers{}}
+	j := impressionJoin{spec: s, dropped: dropped, seed: maphash.MakeSeed(), answers: map[uint64]*answers{}, first: map[uint64]*answers{}}
 	impressions := 0
 	err := scan(func(o *decision.Outcome) error {
 		if o.Joined || o.Type == decision.NoResponse {
@@ -70,6 +75,7 @@ func (s *Spec) JoinImpressions(scan ScanOutcomes, impression func(outcomeType st
 				return nil // the answer is passed on itself
 			default:
 				o.Type, o.Class = j.kinds[a.kind].Type, j.kinds[a.kind].Class
+				o.Before = a.before
 			}
 		default:
 			if _, _, ok := s.labelOf(o.Type, o.Class); ok && !j.passes(o) {
@@ -83,6 +89,7 @@ func (s *Spec) JoinImpressions(scan ScanOutcomes, impression func(outcomeType st
 // impressionJoin is the state of JoinImpressions.
 type impressionJoin struct {
 	spec    *Spec
+	dropped *Dropped
 	seed    maphash.Seed
 	answers map[uint64]*answers
 	// first has, by decision id, the answers with the one that was recorded first. A decision
@@ -102,12 +109,22 @@ type answers struct {
 
 // answer is an outcome that has a label.
 type answer struct {
-	at    int64
-	kind  int32 // of an answer without attributes: its place in kinds
-	taken bool  // by an impression
+	at int64
+	// shownAt is the time of the impression that took it, or else of the nearest that missed it.
+	shownAt int64
+	// before is the customer's history without the answer and, once it is taken, without its impression.
+	before decision.Summary
+	kind   int32 // of an answer without attributes: its place in kinds
+	named  bool  // it has a customer and an offer, so it is in their later history
+	taken  bool  // by an impression
+	missed bool  // by an impression that got no answer
 }
 
 const withAttributes = -1
+
+// maxEarly is how long before its impression an answer with the same decision id may be, in
+// milliseconds. An answer that has only a date is at the start of its day.
+const maxEarly = 24 * 60 * 60 * 1000
 
 func (j *impressionJoin) key(o *decision.Outcome) uint64 {
 	if o.DecisionID != "" {
@@ -128,7 +145,7 @@ func (j *impressionJoin) add(o *decision.Outcome) {
 		all = &answers{}
 		j.answers[key] = all
 	}
-	all.list = append(all.list, answer{at: o.At, kind: j.kindOf(o)})
+	all.list = append(all.list, answer{at: o.At, before: o.Before, kind: j.kindOf(o), named: o.CustomerID != "" && o.OfferID != ""})
 	if o.DecisionID != "" && j.spec.first(o) {
 		j.first[maphash.String(j.seed, o.DecisionID)] = all
 	}
@@ -214,13 +231,40 @@ func (j *impressionJoin) take(o *decision.Outcome) *answer {
 		return nil
 	}
 	all.shown = true
-	i := next(all.free, all.from(o.At))
+	early, later := all.from(o.At-maxEarly), all.from(o.At)
+	if o.DecisionID != "" {
+		later = early
+	}
+	i := next(all.free, later)
 	if i == len(all.list) || i > 0 && o.DecisionID != "" || all.list[i].at-o.At > int64(j.spec.Reward.Window) {
+		if o.DecisionID != "" {
+			early, later = 0, 0
+		}
+		all.miss(early, o.At)
+		all.miss(later, o.At)
 		return nil
 	}
 	all.free[i] = int32(i + 1)
-	all.list[i].taken = true
-	return &all.list[i]
+	a := &all.list[i]
+	// An answer that is not after its impression may be in the impression's history.
+	if !a.named || a.at > o.At || contacts(o.Before) < contacts(a.before) {
+		a.before = o.Before
+	}
+	a.taken, a.shownAt = true, o.At
+	return a
+}
+
+func contacts(s decision.Summary) uint32 { return s.Impressions + s.Positives + s.Negatives }
+
+// miss notes that the answer at a place, if there is one, may be that of an impression that got none.
+func (a *answers) miss(i int, shownAt int64) {
+	if i == len(a.list) || a.list[i].taken {
+		return
+	}
+	m := &a.list[i]
+	if !m.missed || max(m.at-shownAt, shownAt-m.at) < max(m.at-m.shownAt, m.shownAt-m.at) {
+		m.missed, m.shownAt = true, shownAt
+	}
 }
 
 // passes says whether an answer is passed on itself.
@@ -231,9 +275,18 @@ func (j *impressionJoin) passes(o *decision.Outcome) bool {
 		return true
 	}
 	all.unread[i] = int32(i + 1)
-	if !all.list[i].taken {
+	a := &all.list[i]
+	positive, _, _ := j.spec.labelOf(o.Type, o.Class)
+	if !a.taken {
+		if positive && a.missed {
+			j.dropped.miss(o.OfferID, a.at-a.shownAt)
+		}
 		return !all.shown
 	}
+	if positive {
+		j.dropped.successes.add(o.OfferID)
+	}
+	o.At, o.Before = a.shownAt, a.before
 	o.Earlier = o.Earlier[:0] // it is the label of its impression
-	return all.list[i].kind == withAttributes
+	return a.kind == withAttributes
 }

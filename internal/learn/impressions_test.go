@@ -65,6 +65,8 @@ func TestImpressionsWithADecisionID(t *testing.T) {
 		"answers alone have one label":        {[]string{"a@0", "b!1", "b!2"}, []string{"a-", "b+"}},
 		"the answer names no offer":           {[]string{"a@0", "b@0", "!1"}, []string{"a+", "b-"}},
 		"only the second answer has an offer": {[]string{"a@0", "!1", "a!2"}, []string{"a+"}},
+		"the answer has only a date":          {[]string{"a@900", "a?0"}, []string{"a+"}},
+		"the answer is days before":           {[]string{"a@2900", "a?0"}, []string{"a-"}},
 		"the impression names no offer":       {[]string{"@0", "a?1"}, []string{"a+"}},
 	}
 	record := func(rows ...string) []decision.Outcome {
@@ -88,8 +90,37 @@ func TestImpressionsWithADecisionID(t *testing.T) {
 	}
 }
 
+// Silence has the time and the history of its impression. An answer with another would give its label away.
+func TestAnAnswerHasTheHistoryOfItsImpression(t *testing.T) {
+	past := decision.Summary{Impressions: 1, LastContactAt: 1}
+	for _, rows := range [][]string{{"a@10", "a?20"}, {"a@10", "a!20"}, {"a?5", "a@10"}, {"a!5", "a@10"}, {"a?10", "a@10"}} {
+		log := shown(rows...)
+		log[0].DecisionID, log[0].Before = "d", past
+		log[1].DecisionID, log[1].Before = "d", decision.Summary{Impressions: 2, LastContactAt: log[0].At}
+		if log[0].Class == decision.Positive {
+			log[1].Before.Impressions, log[1].Before.Positives = 1, 1
+		}
+		for range 2 {
+			got := joined(t, log)
+			if len(got) != 1 || got[0].Class != decision.Positive || got[0].Before != past || got[0].At != 10*minute {
+				t.Errorf("%v: got %+v, want a click at minute 10 with the history %v", rows, got, past)
+			}
+			slices.Reverse(log)
+		}
+	}
+}
+
 // labels joins a log and returns what a model learns of it.
 func labels(t testing.TB, log []decision.Outcome) (got []string) {
+	t.Helper()
+	for _, o := range joined(t, log) {
+		got = append(got, o.OfferID+map[bool]string{true: "+", false: "-"}[o.Class == decision.Positive])
+	}
+	return got
+}
+
+// joined returns the outcomes of a log that have a label after the join.
+func joined(t testing.TB, log []decision.Outcome) (got []decision.Outcome) {
 	t.Helper()
 	s := Spec{Reward: Reward{Window: DefaultRewardWindow, Silence: true}}
 	scan := func(f func(*decision.Outcome) error) error {
@@ -100,9 +131,9 @@ func labels(t testing.TB, log []decision.Outcome) (got []string) {
 		}
 		return nil
 	}
-	err := s.JoinImpressions(scan, func(o string) bool { return o == "impression" }, func(o *decision.Outcome) error {
-		if positive, _, ok := s.Label(o); ok {
-			got = append(got, o.OfferID+map[bool]string{true: "+", false: "-"}[positive])
+	err := s.JoinImpressions(scan, func(o string) bool { return o == "impression" }, new(Dropped), func(o *decision.Outcome) error {
+		if _, _, ok := s.Label(o); ok {
+			got = append(got, *o)
 		}
 		return nil
 	})

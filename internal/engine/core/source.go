@@ -38,6 +38,7 @@ type Source struct {
 	mixed                    atomic.Int64 // rows up to the last batch of successes
 	pasts                    atomic.Pointer[learn.Pasts]
 	offerName                atomic.Pointer[offerName]
+	dropped                  atomic.Pointer[learn.Dropped]
 }
 
 // Describe adds to a training's metrics how its rows were held out, and what the last scan left out.
@@ -52,6 +53,7 @@ func (s *Source) Describe(m *learn.Metrics) {
 			"so the model does not follow drift within them; send such outcomes with their decisionId, or with the timestamp of the offer", n))
 	}
 	m.Warnings = append(m.Warnings, s.offerName.Load().warnings(s.Spec)...)
+	m.Warnings = append(m.Warnings, s.dropped.Load().Warnings()...)
 	if m.Evaluation == learn.EvaluationHoldout {
 		if m.HeldOutBy = learn.ByRow; s.ByCustomer {
 			m.HeldOutBy = learn.ByCustomer
@@ -98,6 +100,8 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	}
 	var name offerName
 	defer s.offerName.Store(&name)
+	var dropped learn.Dropped
+	defer s.dropped.Store(&dropped)
 	example := func(o *decision.Outcome) error {
 		if !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
 			return nil
@@ -109,10 +113,10 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 		return f(&ex)
 	}
 	if t, ok := types.Of(s.Spec.Type); s.At == 0 || s.AnyOrder || !ok || !t.Learns(s.Spec) {
-		return s.Spec.JoinImpressions(scan, s.impressionTypes(), example)
+		return s.Spec.JoinImpressions(scan, s.impressionTypes(), &dropped, example)
 	}
 	timeline := learn.Timeline{Spec: s.Spec, Window: window, Next: example, Mix: s.Spec.Type == decision.ContextualBandit}
-	if err := s.Spec.JoinImpressions(scan, s.impressionTypes(), timeline.Add); err != nil {
+	if err := s.Spec.JoinImpressions(scan, s.impressionTypes(), &dropped, timeline.Add); err != nil {
 		return err
 	}
 	mixed, err := timeline.Flush()

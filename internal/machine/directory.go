@@ -25,6 +25,7 @@ import (
 type Directory struct {
 	Readers    modelconfig.Readers
 	principals atomic.Pointer[map[catalogue.KeyHash]*catalogue.Principal]
+	level      atomic.Uint32
 	pepper     atomic.Pointer[catalogue.Pepper]
 	foreign    atomic.Pointer[map[string]*catalogue.Pepper] // of tenants that came from another cluster
 	models     atomic.Pointer[Models]
@@ -122,6 +123,9 @@ func (d *Directory) Experiments() map[string]*Experiment {
 	}
 	return nil
 }
+
+// Level returns the level of the settings.
+func (d *Directory) Level() uint8 { return uint8(d.level.Load()) }
 
 // Pepper returns what makes the hashes of keys, nil before the cluster has settings.
 func (d *Directory) Pepper() *catalogue.Pepper { return d.pepper.Load() }
@@ -233,7 +237,7 @@ func (d *Directory) Tenant(id string) (catalogue.Tenant, error) {
 	return catalogue.Tenant{}, decision.Errorf(decision.KindNotFound, "tenant %q does not exist", id)
 }
 
-// clear forgets everything but the pepper.
+// clear forgets everything but the settings.
 func (d *Directory) clear() {
 	d.principals.Store(nil)
 	d.replaceModels(nil)
@@ -266,9 +270,10 @@ func (m *Machine) refreshChampions() {
 	m.refreshDecisionLogs()
 }
 
-// refreshPepper publishes the pepper; one that was there stays when the settings have none.
-func (m *Machine) refreshPepper() {
+// refreshSettings publishes the level and the pepper. A pepper that was there stays when the settings have none.
+func (m *Machine) refreshSettings() {
 	settings := m.Catalogue.Settings()
+	m.Directory.level.Store(uint32(settings.Level))
 	if p := catalogue.NewPepper(&settings); p != nil {
 		m.Directory.pepper.Store(p)
 	}

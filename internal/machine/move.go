@@ -103,6 +103,7 @@ func applyImportTenant(m *Machine, ctx *entryContext, h *command.Header, payload
 	if s := m.Catalogue.Settings(); h.Level >= levelMoveRaises && s.Level < h.Level {
 		s.Level = h.Level
 		m.Catalogue.SetSettings(s)
+		m.refreshSettings()
 		m.refreshExperiments()
 	}
 	if position > ctx.index {

@@ -37,7 +37,7 @@ func applySetSettings(m *Machine, ctx *entryContext, _ string, c command.SetSett
 	}
 	m.Catalogue.SetSettings(c.Settings)
 	m.Answers.Limit(c.Settings.MaxAnswerBytes)
-	m.refreshPepper()
+	m.refreshSettings()
 	m.refreshExperiments()
 	return Nothing{}, nil
 }

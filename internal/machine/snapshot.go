@@ -117,7 +117,7 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 	m.refreshKeys()
 	m.refreshAudits()
 	m.refreshEvents()
-	m.refreshPepper()
+	m.refreshSettings()
 	m.lead.Store(m.Catalogue.Lead) // last: it lets reads through that waited for an index
 	return nil
 }

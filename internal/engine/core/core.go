@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"regexp"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster"
-	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/part"
@@ -32,8 +30,6 @@ type Core struct {
 	Credentials *Credentials
 	// Background is work that the node waits for when it closes.
 	Background sync.WaitGroup
-
-	upgraded atomic.Bool // the log has the level of this build
 }
 
 // Ready is nil when the node can take writes: it is Serving and knows a leader.
@@ -142,15 +138,6 @@ const MaxClockAhead = decision.Time(24 * time.Hour / time.Millisecond)
 // ErrScope refuses a request about what the key is not limited to.
 var ErrScope = decision.Errorf(decision.KindForbidden, "the key is limited to other families or optimizations")
 
-// Level returns the level of the log that the state machine applies commands with. It takes no
-// lock once an upgrade is complete. Node.Level can be higher: one command of a new level raises that.
-func (c *Core) Level() uint8 {
-	if c.upgraded.Load() {
-		return command.Level
-	}
-	c.Machine.RLock()
-	defer c.Machine.RUnlock()
-	level := c.Machine.Catalogue.Settings().Level
-	c.upgraded.Store(level == command.Level)
-	return level
-}
+// Level returns the level of the log that the state machine applies commands with.
+// Node.Level can be higher: one command of a new level raises that.
+func (c *Core) Level() uint8 { return c.Machine.Directory.Level() }

@@ -18,6 +18,20 @@ type ownCurve struct {
 	variance [delayBins]float64 // that a bin adds to the logarithm of the shares before it
 }
 
+// ages counts young exposures by the bin of their age.
+type ages [ahead + 1]uint64
+
+// outstanding returns for how many of the exposures the rewards are still to come, and the variance of that.
+func (c *ownCurve) outstanding(young *ages) (n, variance float64) {
+	younger := 0.0
+	for b, x := range young[:delayBins] {
+		variance += younger * younger * c.variance[b]
+		younger += float64(x) * c.share[b]
+		n += float64(x)
+	}
+	return n - younger, variance
+}
+
 // addDelays counts a visitor's rewards for the curves of the variants.
 func (t *Table) addDelays(j *Journey) {
 	for x, delay := range j.delays(&t.rules, t.closed) {
@@ -105,9 +119,9 @@ func (t *Table) curveEffects(observed []factorial.Observed) map[int]float64 {
 	if curves == nil || t.waits.uploaded() {
 		return nil
 	}
-	var ages map[uint16]*[ahead + 1]uint64
+	var young map[uint16]*ages
 	for p, n := range t.young {
-		entry(&ages, p.variant)[p.age] += n
+		entry(&young, p.variant)[p.age] += n
 	}
 	var totals map[int]*factorial.Observed
 	for _, o := range observed {
@@ -116,11 +130,7 @@ func (t *Table) curveEffects(observed []factorial.Observed) map[int]float64 {
 	}
 	effects := map[int]float64{}
 	for v, c := range curves {
-		var younger, variance float64
-		for b, n := range ages[v][:delayBins] {
-			variance += younger * younger * c.variance[b]
-			younger += float64(n) * c.share[b]
-		}
+		_, variance := c.outstanding(young[v])
 		x := entry(&totals, int(v))
 		if trials := x.Trials(); trials*x.SumSq > x.Sum*x.Sum {
 			effects[int(v)] = variance / trials * x.Sum * x.Sum / (trials*x.SumSq - x.Sum*x.Sum)

@@ -155,6 +155,8 @@ func (t *Tracker) SetPeriods(periods Periods, now int64) {
 
 // Lift compares the treated with the held out, within each period; percent is held out where there
 // are no periods. The visitors of a period that lacks its holdout are counted, but not compared.
+// Where the variants' delays differ, it has the rewards that are still to come, and no test until
+// the delays are known.
 func (t *Table) Lift(percent float64) factorial.Lift {
 	s := t.strata
 	if len(s.periods) == 0 {
@@ -176,7 +178,16 @@ func (t *Table) Lift(percent float64) factorial.Lift {
 			Users:   a.Users, Repeated: o.repeated, Sums: [2]float64{a.Sum, b.Sum}, Products: (t.arm(o.both).SumSq - a.SumSq - b.SumSq) / 2,
 		})
 	}
-	return factorial.StratifiedLift(all, shared, t.rules.Numeric)
+	curves := t.ownCurves()
+	if len(curves) == 0 || t.waits.uploaded() {
+		return factorial.StratifiedLift(all, shared, t.rules.Numeric)
+	}
+	t.addDue(all, s.periods, curves)
+	l := factorial.StratifiedLift(all, shared, t.rules.Numeric)
+	if !t.delaysKnown() {
+		l.Tested, l.Lower, l.Upper, l.P = false, 0, 0, 0
+	}
+	return l
 }
 
 // lacksHoldout reports whether too few visitors are held out for a share, by a one-sided G-test.

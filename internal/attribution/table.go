@@ -79,6 +79,7 @@ type Table struct {
 	uncompared map[dayPlace]*counts
 	timings    map[timingPlace]*timingCounts // of the visitors' first rewards
 	byVariant  map[timingPlace]*timingCounts // of all rewards, without cells
+	converters [2]converters                 // treated, held out
 }
 
 // youngPlace is where young exposures are counted.
@@ -154,6 +155,7 @@ func (t *Table) survey(j *Journey) {
 	t.late.add(&t.rules, j)
 	t.addTiming(j)
 	t.addDelays(j)
+	t.addConverter(j)
 	t.leads.add(&t.rules, j)
 	t.strata.add(&t.rules, j.touches)
 	if t.rules.First {
@@ -252,7 +254,7 @@ func (t *Table) Observed() []factorial.Observed {
 
 // Visitors returns what the visitors of one side brought so far: of boolean rewards,
 // whether any was credited to one of their exposures; of numbers, the sum. Both sides
-// are equally young, so that their ratio needs no correction.
+// are equally young, so their ratio needs a correction only where delays differ: see Lift.
 func (t *Table) Visitors(holdout bool) factorial.Arm {
 	return t.arm(t.visitors[side(holdout)])
 }

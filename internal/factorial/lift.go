@@ -14,7 +14,7 @@ const MinLiftUsers = 100
 
 // Lift is a measured difference in percent. Without Known there is none: a side
 // has no visitors, or the held out brought nothing. Without Tested there are too
-// few visitors for the interval and p.
+// few visitors for the interval and p, or their rewards' delays are not known yet.
 type Lift struct {
 	Known, Tested bool
 	Percent, SE   float64
@@ -54,7 +54,19 @@ func MeasureLift(treated, holdout Arm, numeric bool) Lift {
 // Stratum has visitors who all had the same chance to be held out.
 type Stratum struct {
 	Treated, Holdout Arm
-	Skipped          bool // they are counted, but not compared
+	Skipped          bool   // they are counted, but not compared
+	Due              [2]Due // of the treated and the held out
+}
+
+// Due estimates what is still to come for an arm's Sum. Its error is the same in all strata.
+type Due struct{ Sum, SE float64 }
+
+// growth returns by what factor a side's mean grows with what is due to a visitor, and the factor's relative error.
+func (d Due) growth(mean float64) (factor, relativeError float64) {
+	if !(mean > 0 && mean+d.Sum > 0) {
+		return 1, 0
+	}
+	return 1 + d.Sum/mean, d.SE / (mean + d.Sum)
 }
 
 // Overlap has the visitors who are in two strata, on one side of each.
@@ -74,7 +86,7 @@ func (o *Overlap) covariance(strata []Stratum, weights, m, h float64) float64 {
 	factor := 2.0
 	for i, at := range o.Strata {
 		s := &strata[at]
-		if s.weight() == 0 {
+		if s.Weight() == 0 {
 			return 0
 		}
 		arm, slope := s.Treated, 1/h
@@ -82,7 +94,7 @@ func (o *Overlap) covariance(strata []Stratum, weights, m, h float64) float64 {
 			arm, slope = s.Holdout, -m/(h*h)
 		}
 		means[i] = arm.Sum / float64(arm.Users)
-		factor *= slope * s.weight() / weights / float64(arm.Users)
+		factor *= slope * s.Weight() / weights / float64(arm.Users)
 	}
 	return factor * (o.Products - means[0]*o.Sums[1] - means[1]*o.Sums[0] + float64(o.Users)*means[0]*means[1])
 }
@@ -90,25 +102,30 @@ func (o *Overlap) covariance(strata []Stratum, weights, m, h float64) float64 {
 // StratifiedLift is MeasureLift with m and h as weighted means over strata. Both sides have the
 // same weights, n_m·n_h/(n_m + n_h), which gives the Mantel-Haenszel ratio (S. Greenland, J. M.
 // Robins, Biometrics 41, 1985). A stratum with one side only has no weight.
-// The variance is clustered by visitor.
+// The variance is clustered by visitor. What is due scales each side and its error.
 func StratifiedLift(strata []Stratum, overlaps []Overlap, numeric bool) (l Lift) {
 	var weights, m, h, vm, vh float64
 	var treated, holdout uint64 // who are compared
+	var due [2]Due              // to a visitor
 	for i := range strata {
-		weights += strata[i].weight()
+		weights += strata[i].Weight()
 	}
 	for _, s := range strata {
 		l.TreatedUsers += s.Treated.Users
 		l.HoldoutUsers += s.Holdout.Users
-		if s.weight() == 0 {
+		if s.Weight() == 0 {
 			continue
 		}
 		treated, holdout = treated+s.Treated.Users, holdout+s.Holdout.Users
-		w := s.weight() / weights
+		w := s.Weight() / weights
 		mean, variance := s.Treated.mean(numeric)
 		m, vm = m+w*mean, vm+w*w*variance
 		mean, variance = s.Holdout.mean(numeric)
 		h, vh = h+w*mean, vh+w*w*variance
+		for i, users := range [2]uint64{s.Treated.Users, s.Holdout.Users} {
+			due[i].Sum += w * s.Due[i].Sum / float64(users)
+			due[i].SE += w * s.Due[i].SE / float64(users)
+		}
 	}
 	variance := vm/(h*h) + m*m*vh/(h*h*h*h)
 	for _, o := range overlaps {
@@ -122,13 +139,18 @@ func StratifiedLift(strata []Stratum, overlaps []Overlap, numeric bool) (l Lift)
 	if !(h > 0) {
 		return l
 	}
+	holdoutError := math.Sqrt(vh) / h
+	gm, em := due[0].growth(m)
+	gh, eh := due[1].growth(h)
+	m, h = m*gm, h*gh
+	variance = variance*(gm*gm)/(gh*gh) + m*m/(h*h)*(em*em+eh*eh)
 	l.Known = true
 	l.Percent = 100 * (m - h) / h
 	l.SE = 100 * math.Sqrt(max(variance, 0))
 	if min(treated, holdout, l.TreatedUsers, l.HoldoutUsers) < MinLiftUsers || !(l.SE > 0) {
 		return l
 	}
-	l.test(math.Sqrt(vh) / h)
+	l.test(holdoutError)
 	return l
 }
 
@@ -157,7 +179,8 @@ func (l *Lift) test(holdoutError float64) {
 	l.P = math.Erfc(math.Abs(l.Percent/l.SE) / math.Sqrt2)
 }
 
-func (s *Stratum) weight() float64 {
+// Weight is what the stratum counts for in the lift.
+func (s *Stratum) Weight() float64 {
 	if s.Skipped {
 		return 0
 	}

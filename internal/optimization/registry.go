@@ -100,7 +100,7 @@ type Summary struct {
 	Expected      posterior.Estimate `json:"expected"`
 	Bias          map[string]float64 `json:"bias,omitempty"`
 	Source        string             `json:"source,omitempty"` // of the observations; empty: the engine's own store
-	// Stratified is the lift where the source is elsewhere and there are periods: Arms pool them.
+	// Stratified is the lift where the source is elsewhere and Arms do not give it: there are periods, or delays differ.
 	Stratified *factorial.Lift `json:"stratified,omitempty" since:"8"`
 	// Reading and Early are of a source that is elsewhere.
 	Reading *attribution.Reading `json:"reading,omitempty" since:"13"`

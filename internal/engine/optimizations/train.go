@@ -13,6 +13,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/jobs"
 	"github.com/praetor-engine/praetor/internal/engine/warehouses"
+	"github.com/praetor-engine/praetor/internal/factorial"
 	"github.com/praetor-engine/praetor/internal/factorial/posterior"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/optimization"
@@ -115,7 +116,8 @@ func (t *training) learn(ctx context.Context, j *jobs.Job, begun *machine.BegunT
 		VariantsCount: len(plan.Space.Allowed()), Exposures: trained.Exposures(), Seen: seen,
 		Historic: trained.HistoricReward(), Expected: trained.ExpectedReward(), Bias: t.bias, Confidence: optimization.Confidence(&lift), Source: source,
 	}
-	if source != "" && len(t.rt.Record().Periods) > 0 {
+	corrected := lift.Known && lift != factorial.MeasureLift(arms.Treated, arms.Holdout, plan.Rules.Numeric)
+	if source != "" && (len(t.rt.Record().Periods) > 0 || corrected && t.optimizations.Node.Level() >= command.LevelReading) {
 		summary.Stratified = &lift
 	}
 	if source != "" && t.optimizations.Node.Level() >= command.LevelReading {

@@ -15,7 +15,7 @@ import (
 const holdsErrors = 2.33
 
 // CheckDelays returns a rival that may only be behind because its rewards take longer: trainings
-// know no delay beyond the age of the oldest exposures. The rival is clearly slower than a winner, and
+// know no delay beyond the age of the oldest exposures. The rival is slower than a winner (Table.Slower), and
 // the exposures that have nearly all their rewards do not show the winner's lead.
 // Cost: that of Table.Peers, if a rival is slower.
 func (p *Plan) CheckDelays(trained *posterior.Trained, table *attribution.Table) (rival int, found bool) {

@@ -20,6 +20,7 @@ type slowMarket struct {
 	market          // its delays are exponential
 	days    int     // until the look
 	quick   float64 // the share of the second variant's rewards that have the first one's delays
+	trial   float64 // the hours before which its other rewards do not come
 	wrong   bool    // the first variant is not the best, so it must not win without a warning
 	waiting bool    // it is the best, but it may be too early to know
 }
@@ -53,6 +54,8 @@ func (m slowMarket) run(t *testing.T, rng *rand.Rand) look {
 			tracker.Expose(id, attribution.Exposure{At: at, Variant: uint16(variant), Cell: uint64(device)}, now)
 			if rng.Float64() < m.quick {
 				delay = m.delays[0]
+			} else if variant == 1 {
+				at += int64(m.trial * float64(hour))
 			}
 			r := attribution.Reward{At: at + int64(delay*rng.ExpFloat64()*float64(hour)), Value: attribution.Amount(20e6 * math.Exp(rng.NormFloat64()))}
 			if on := int(r.At / dayLength); rng.Float64() < m.truth(variant, device, day) && on < m.days {
@@ -89,6 +92,9 @@ func TestDelaysOfWinnersAgainstTheTruth(t *testing.T) {
 		{market: market{name: "slow is equal, day 14", truth: equal, delays: slow}, days: 14, wrong: true},
 		{market: market{name: "equal, 18 and 36 hours", truth: equal, delays: [2]float64{18, 36}}, wrong: true},
 		{market: market{name: "equal, a third is slow, day 2", truth: equal, delays: slow}, days: 2, quick: 2.0 / 3, wrong: true},
+		{market: market{name: "a tenth, same delays", truth: rates(0.2, 0.02), delays: same}, waiting: true},
+		{market: market{name: "a fifth, same delays", truth: rates(0.2, 0.04), delays: same}, waiting: true},
+		{market: market{name: "a quarter, rare, bandit", truth: rates(0.02, 0.005), delays: same, bandit: true}, waiting: true},
 		{market: market{name: "same delays", truth: first, delays: same}},
 		{market: market{name: "same delays, bandit", truth: first, delays: same, bandit: true}},
 		{market: market{name: "same delays, 8 variants", truth: rates(0.25, 0.15, 0.15, 0.15, 0.15, 0.15, 0.15, 0.15), variants: 8, delays: same}},
@@ -153,6 +159,29 @@ func TestBanditsWithSlowVariants(t *testing.T) {
 		t.Logf("%-26s expected %.3f; the second has %.2f of the traffic, and wins in %d", m.name, mean, traffic, wins)
 		if want := m.truth(1, 0, 0); math.Abs(mean[1]-want) > 0.015 || want > 0.2 && traffic < 0.4 {
 			t.Errorf("%s: got %.3f and %.2f of the traffic for the second variant, want %v and more if it is better", m.name, mean[1], traffic, want)
+		}
+	}
+}
+
+// A rival without rewards may have a free trial. Only a whole window can show that it has none.
+func TestRivalsWithoutRewardsGetOneWindow(t *testing.T) {
+	trial := market{truth: rates(0.1, 0.2), delays: [2]float64{1, 1}}
+	for name, c := range map[string]struct {
+		slowMarket
+		want bool
+	}{
+		"a trial of 5 days":   {slowMarket{market: trial, days: 4, trial: 120}, true},
+		"a few pay at once":   {slowMarket{market: trial, days: 4, trial: 120, quick: 0.02}, true},
+		"no rewards, day 8":   {slowMarket{market: market{truth: rates(0.1, 0), delays: trial.delays}, days: 8}, false},
+		"half as many, day 4": {slowMarket{market: market{truth: rates(0.1, 0.05), delays: trial.delays}, days: 4}, false},
+	} {
+		rng, right := rand.New(rand.NewPCG(18, 2)), 0
+		for range *delayRuns {
+			right += count(c.run(t, rng).doubted == c.want)
+		}
+		t.Logf("%-20s warning %v in %d", name, c.want, right)
+		if 10*right < 9**delayRuns {
+			t.Errorf("%s: got the warning %v in %d of %d runs, want all", name, c.want, right, *delayRuns)
 		}
 	}
 }

@@ -5094,8 +5094,8 @@ components:
         variant_number: {type: integer, format: int64, minimum: 1, description: "absent: the contexts have different winners"}
         prob_best: {type: number, format: double, minimum: 0, maximum: 1, description: "the chance that a visitor's winner is the best variant, over the contexts as they were seen"}
         warning: {type: boolean, description: "it is not shown to be best; reason says why"}
-        reason: {type: string, enum: [days, late_rewards, chance, delays], description: "of the warning, the first that applies. days: see days_warning. late_rewards: the results have late_rewards.warning. chance: prob_best is 0.999 or less, or the winner of a mab has no conversion. delays: see slower_variant_number"}
-        slower_variant_number: {type: integer, format: int64, minimum: 1, description: "with the reason delays: a variant whose rewards clearly take longer than the winner's. The exposures that have had enough time do not show that it is worse"}
+        reason: {type: string, enum: [days, late_rewards, chance, delays, early_rewards], description: "of the warning, the first that applies. days: see days_warning. late_rewards: the results have late_rewards.warning. chance: prob_best is 0.999 or less, or the winner of a mab has no conversion. delays: see slower_variant_number. early_rewards: the results have early_rewards.warning"}
+        slower_variant_number: {type: integer, format: int64, minimum: 1, description: "with the reason delays: a variant whose rewards clearly take longer than the winner's, or that has next to none before a conversion window has passed. The exposures that have had enough time do not show that it is worse"}
         days_warning: {$ref: "#/components/schemas/V2DaysWarning"}
         contexts: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/V2ContextWinner"}, description: "the contexts that were seen most; absent if there is a variant_number"}
     V2ContextWinner:
@@ -5149,11 +5149,11 @@ components:
       type: object
       required: [lift_percent, se, ci_lower, ci_upper, p_value, holdout_users, treated_users]
       properties:
-        lift_percent: {type: [number, "null"], format: double}
+        lift_percent: {type: [number, "null"], format: double, description: "where the variants' delays clearly differ, with the rewards that are still to come"}
         se: {type: [number, "null"], format: double}
         ci_lower: {type: [number, "null"], format: double, description: "of the 95 % interval, for one look that was planned in advance"}
         ci_upper: {type: [number, "null"], format: double}
-        p_value: {type: [number, "null"], format: double, description: "two-sided, for one look"}
+        p_value: {type: [number, "null"], format: double, description: "two-sided, for one look. Null, as is the interval, with under 100 visitors on a side, and while delays differ and the exposures are too young to show the slowest"}
         holdout_users: {type: integer, format: int64}
         treated_users: {type: integer, format: int64}
         reason: {type: string, enum: [no_holdout_users, no_treated_users, holdout_not_positive, holdout_not_comparable], description: why lift_percent is null}

@@ -23,6 +23,8 @@ func answerOfWinner(r *optimizations.Results) *api.Winner {
 		w.Reason = api.WinnerChance
 	case r.Slower != nil:
 		w.Reason, w.Slower = api.WinnerDelays, *r.Slower+1
+	case r.Early.Many:
+		w.Reason = api.WinnerEarly
 	}
 	w.Warning = w.Reason != ""
 	if w.Number == 0 {

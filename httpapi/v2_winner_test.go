@@ -140,3 +140,26 @@ func TestAWinnerWithASlowerRivalHasAWarning(t *testing.T) {
 		a.must(200, "PATCH", "/api/v2/optimizations/"+o.ID, a.editor, `{"status":"archived"}`)
 	}
 }
+
+// Rewards that have only a date are before the exposures of their day. The quicker variant loses more of them.
+func TestAWinnerWithManyEarlyRewardsHasAWarning(t *testing.T) {
+	a, now := startAPI(t), time.Now().UTC()
+	at := func(events []string, hoursAgo time.Duration) []string {
+		for i := range events {
+			events[i] = strings.Replace(events[i], longAgo, now.Add(-hoursAgo*time.Hour).Format(time.RFC3339), 1)
+		}
+		return events
+	}
+	o := a.optimization(strings.Replace(fmt.Sprintf(pageBody, "mab", 0), `{"name"`, `{"excluded_combinations":[{"headline":"long"}],"name"`, 1))
+	who := func(i int) string { return fmt.Sprint("v", i) }
+	first, ofFirst := seen(o.ID, `{"headline":"short","badge":false}`, 0, 200, 90, who)
+	second, ofSecond := seen(o.ID, `{"headline":"short","badge":true}`, 200, 200, 130, who)
+	a.ingested("exposures", at(append(first, second...), 10))
+	a.ingested("rewards", append(at(append(ofFirst, ofSecond[:30]...), 9), at(ofSecond[30:], 11)...))
+	a.must(200, post, "/api/v2/models/"+o.ModelID+"/train", a.editor, "{}")
+	var results struct{ Winner json.RawMessage }
+	a.must(200, get, "/api/v2/optimizations/"+o.ID+"/results", a.viewer, "").into(t, &results)
+	if got, want := string(results.Winner), `"warning":true,"reason":"early_rewards"`; !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

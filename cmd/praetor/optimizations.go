@@ -283,7 +283,7 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 	}
 	printReading(w, r.Reading)
 	if r.Immature > 0 {
-		fmt.Fprintf(w, "immature     %d exposures: younger than the conversion window; rates allow for the rewards that are still to come, as if all variants had the same delays\n", r.Immature)
+		fmt.Fprintf(w, "immature     %d exposures: younger than the conversion window; rates allow for the rewards that are still to come\n", r.Immature)
 	}
 	return nil
 }

@@ -268,5 +268,6 @@ function measured(o: any, m: any): string {
   if (m.reason === "holdout_not_comparable") return `Its ${from} cannot be compared: too few were held out while the others came. Imported visits can cause that.`;
   if (Math.min(m.treated_users, m.holdout_users) < 100) return `A lift needs 100 visitors on each side; it has ${from}.`;
   if (m.reason === "holdout_not_positive") return `The ${num(m.holdout_users)} held out brought nothing, or a loss, so there is no lift in percent. Compare the variants.`;
+  if (m.se > 0) return `Its ${from} cannot be compared yet: the rewards of some variants take longer, or too few came at the same time.`;
   return `Its ${from} cannot be compared: too few came at the same time, or their rewards do not vary.`;
 }

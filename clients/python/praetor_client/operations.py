@@ -529,7 +529,12 @@ def from_lightgbm(session: Session, /, booster: Any, sample: pd.DataFrame, key: 
     """Brings a LightGBM model over, a Booster or an LGBMClassifier, if it scores the `sample` alike."""
     booster = getattr(booster, "booster_", booster)
     body = _given(key=key, name=key, format="lightgbm_text", model=booster.model_to_string(), **members)
-    return (yield from _checked(session, f"{MODELS}/import", body, sample, booster.predict(sample), 1e-9))
+    try:
+        return (yield from _checked(session, f"{MODELS}/import", body, sample, booster.predict(sample), 1e-9))
+    except ModelDiffers as differs:
+        if spaced := [name for name in map(str, sample.columns) if " " in name]:
+            raise ModelDiffers(f"{differs}; LightGBM has an underscore for each space in {spaced}: send these columns by its names") from None
+        raise
 
 
 def from_xgboost(session: Session, /, booster: Any, sample: pd.DataFrame, key: str, **members: Any) -> Steps[JSON]:

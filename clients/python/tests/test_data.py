@@ -254,6 +254,14 @@ def test_lightgbm_comes_over(client: Client, calls: pd.DataFrame) -> None:
     np.testing.assert_allclose(client.score_frame("lightgbm", inputs)["score"], fitted.predict_proba(inputs)[:, 1], atol=1e-9)
 
 
+def test_lightgbm_says_why_a_name_with_a_space_differs(client: Client, calls: pd.DataFrame) -> None:
+    inputs = calls[NUMBERS].add_prefix("the ")
+    fitted = lightgbm.LGBMClassifier(n_estimators=3, verbose=-1, n_jobs=1).fit(inputs, calls["y"] == "yes")
+    with pytest.raises(ModelDiffers, match="underscore"):
+        client.from_lightgbm(fitted, inputs.head(50), "spaces")
+    client.from_lightgbm(fitted, inputs.head(50).rename(columns=lambda name: name.replace(" ", "_")), "spaces")
+
+
 def test_xgboost_comes_over(client: Client, calls: pd.DataFrame) -> None:
     label = (calls["y"] == "yes").astype(int)
     fitted = xgboost.XGBClassifier(n_estimators=20, n_jobs=1).fit(calls[NUMBERS], label)

@@ -74,7 +74,15 @@ type Reset struct {
 type UndoImport struct {
 	Index    uint64
 	ImportID string
+	At       int64          // as in Observe
+	Answers  []UndoneAnswer // shared with other actors and read only
 	Pending  *Pending
+}
+
+// UndoneAnswer is an outcome of the import that came after its decision's silence had counted.
+type UndoneAnswer struct {
+	*decision.Outcome
+	Open bool // the decision can end in silence again
 }
 
 // Adapt resets, pauses or resumes what a model learned of an offer, a category, a

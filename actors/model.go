@@ -119,7 +119,7 @@ func (a *modelActor) Receive(ctx actor.Context) {
 		a.beginEvidence(msg.At)
 		a.write(msg.Index, msg.Pending, func() error { return a.make(nil) })
 	case *UndoImport:
-		a.write(msg.Index, msg.Pending, func() error { a.evidence.UndoImport(msg.ImportID); return nil })
+		a.write(msg.Index, msg.Pending, func() error { a.undoImport(msg); return nil })
 	case *Adapt:
 		a.write(msg.Index, msg.Pending, func() error { return a.adapt(msg) })
 		if a.fault != nil {

@@ -72,6 +72,28 @@ func (a *modelActor) uncount(msg *Observe, o *decision.Outcome, by takers) {
 	}
 }
 
+// undoImport takes an import out of the evidence. That puts back all silence that its labels took
+// back, but only an open decision is to have its silence.
+func (a *modelActor) undoImport(msg *UndoImport) {
+	a.evidence.UndoImport(msg.ImportID)
+	if !a.countsSilence(msg.At) || a.evidence.Early() == 0 {
+		return
+	}
+	as := &Observe{At: msg.At, NewOffers: true}
+	for _, o := range msg.Answers {
+		if o.Counted.At < a.evidence.Early() || !a.spec.Labelled(o.Outcome) {
+			continue
+		}
+		silence := o.Unanswered()
+		switch _, _, label := a.spec.Label(o.Outcome); {
+		case label && !o.Open:
+			a.count(as, &silence, takers{evidence: true}, -1)
+		case !label && o.Open: // the label was undone before
+			a.count(as, &silence, takers{evidence: true}, 1)
+		}
+	}
+}
+
 // count adds an outcome to the evidence, or with the sign −1 takes it back. It reports whether the
 // learner is to do the same with a.example.
 func (a *modelActor) count(msg *Observe, o *decision.Outcome, by takers, sign float64) bool {

@@ -60,6 +60,9 @@ type UndoneImport struct {
 	// DecisionsLost had their only answer from the import, and their reward windows are over. They
 	// get no silence any more, so rates lack them.
 	DecisionsLost int `json:"decisionsLost,omitempty"`
+	// DecisionsWithOtherAnswers had their first answer from the import, and a later one from elsewhere.
+	// That one does not become the label, and they get no silence, so rates lack them too.
+	DecisionsWithOtherAnswers int `json:"decisionsWithOtherAnswers,omitempty"`
 }
 
 // ModelName names a model that learned from an import.

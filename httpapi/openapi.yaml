@@ -6541,6 +6541,7 @@ components:
           description: the models that learned from these outcomes
           items: {$ref: "#/components/schemas/ModelToTrain"}
         decisionsLost: {type: integer, format: int64, description: "decisions that had their only answer from these outcomes, and get no silence as their reward windows are over; rates lack them. Absent: none"}
+        decisionsWithOtherAnswers: {type: integer, format: int64, description: "decisions that had their first answer from these outcomes and a later one from elsewhere, which does not count; they get no silence, and rates lack them. Undo the other import too and send it again; send live answers again without decisionId. Absent: none"}
     Interaction:
       type: object
       required: [interactionId, customerId, outcome, classification, timestamp]

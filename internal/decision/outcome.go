@@ -158,6 +158,13 @@ func (o *Outcome) Silence() Outcome {
 	return s
 }
 
+// Unanswered is Silence for a decision whose answers are all undone. It is part of no import.
+func (o *Outcome) Unanswered() Outcome {
+	s := o.Silence()
+	s.Earlier, s.ImportID = slices.DeleteFunc(slices.Clone(o.Earlier), OutcomeKind.Answers), ""
+	return s
+}
+
 // History returns the customer's history with the offer that models learn from, and as of when: what the
 // score saw, if that is known. Before may have the decision's own impression, whose age gives the label away.
 func (o *Outcome) History() (history *Summary, at int64) {

@@ -3,6 +3,7 @@ package engine
 import (
 	"fmt"
 	"math"
+	"slices"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -200,6 +201,74 @@ func TestUndoCountsTheDecisionsThatItCannotOpen(t *testing.T) {
 	n.record(imported("wrong", old, other)...)
 	if done, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "wrong"); err != nil || done.Outcomes != 2 || done.DecisionsLost != 1 {
 		t.Errorf("UndoImport() = %+v, %v, want 2 outcomes and 1 lost decision", done, err)
+	}
+}
+
+// wantRates compares the evidence of a model and the figures of the offers with the truth.
+func (n *node) wantRates(when, modelID string, yes, no int) {
+	n.t.Helper()
+	all := n.Machine.Offers.Report(n.tenant, offers.Query{Days: 2}, now()+2*oneHour).Total
+	if got := n.evidenceOf(modelID, evidence.ScopeOffer); got != fmt.Sprintf("travel %d:%d;", yes, no) || int(all.Positives) != yes || int(all.Responses) != yes+no {
+		n.t.Errorf("%s: the evidence is %s and the offers have %+v, want %d yeses and %d noes", when, got, all, yes, no)
+	}
+}
+
+// A lost decision is in no rate, so that the outcome that is sent for it counts once.
+func TestALateUndoPutsNoSilenceBack(t *testing.T) {
+	n := fresh(t, quick)
+	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"ladder","reward":{"silence":"negative"}}`)
+	n.record(in(1, "accept", travel.ID, "")...)
+	old := outcome("dismiss", "c", travel.ID)
+	old.DecisionID, old.ModelID, old.Joined, old.Decided = "old", m.ID, true, now()-2*oneHour
+	old.Counted = &decision.Counted{At: int64(now()), OfferID: travel.ID}
+	silent := old
+	silent.Outcome = old.Silence()
+	silent.Provisional, silent.Counted = true, nil
+	n.record(silent)
+	n.wantRates("in silence", m.ID, 1, 1)
+	n.record(imported("wrong", old)...)
+	if done, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "wrong"); err != nil || done.DecisionsLost != 1 {
+		t.Fatalf("UndoImport() = %+v, %v, want 1 lost decision", done, err)
+	}
+	n.record(in(1, "accept", travel.ID, "")...)
+	n.wantRates("after the repair", m.ID, 2, 0)
+}
+
+// The corrected file comes before the undo of the wrong one. Its answers are no labels, which the undo
+// says. Their decisions are not silent, and are open again when the corrected file is undone too.
+func TestUndoTellsOfOtherAnswers(t *testing.T) {
+	for _, wrong := range []string{"dismiss", "accept"} {
+		n := fresh(t, quick)
+		m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"ladder","reward":{"silence":"negative"}}`)
+		var wrongs, yeses []machine.OutcomeInput
+		for i := range 20 {
+			id, _ := n.decide(m.ID, fmt.Sprint("c", i), travel)
+			wrongs = append(wrongs, machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, Type: wrong}})
+			yeses = append(yeses, machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, Type: "accept"}})
+		}
+		undo := func(name string, others int) {
+			t.Helper()
+			if done, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), name); err != nil || done.DecisionsWithOtherAnswers != others || done.DecisionsLost != 0 {
+				t.Errorf("%s: UndoImport() = %+v, %v, want %d decisions with other answers", wrong, done, err, others)
+			}
+		}
+		file := imported("wrong", slices.Concat(yeses[:2], wrongs[2:15], wrongs[12:15], yeses[14:15])...) // its own second answers are no others
+		n.record(file[:2]...)
+		n.Outcomes.CountSilence(n.ctx, now()+oneHour/2) // of some decisions: it needs the delays of yeses
+		n.record(file[2:]...)
+		n.record(imported("right", yeses[:8]...)...)
+		n.record(yeses[8:10]...)
+		n = n.restart(t)
+		undo("wrong", 10)
+
+		undo("right", 0)
+		n.record(imported("right", yeses[1:8]...)...)
+		n.record(in(2, "accept", travel.ID, "")...) // for the live answers
+		n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
+		n.wantRates(wrong+", after the repair", m.ID, 9, 11)
+		if got := n.count(); got != 22 {
+			t.Errorf("%s: the history has %d rows, want 11 answers and 11 silences", wrong, got)
+		}
 	}
 }
 

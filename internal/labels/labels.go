@@ -6,6 +6,7 @@ package labels
 import (
 	"cmp"
 	"maps"
+	"math"
 	"math/bits"
 	"slices"
 	"strings"
@@ -30,6 +31,10 @@ const Level = 8
 
 // LevelOneSilence is the level of the log from which the silence of a decision is recorded once.
 const LevelOneSilence = 10
+
+// levelImports is the level of the log from which the answers to a decision are counted if an import
+// brought the first.
+const levelImports = 13
 
 // maxKinds is how many kinds of outcomes a tenant's decisions can be marked with; further
 // ones are not remembered.
@@ -64,14 +69,29 @@ type answered struct {
 	// From Level on:
 	family uint32 // see familyOf; 0: no outcome had one
 	early  bool   // it was answered before its silence counted
+	// From levelImports on, if an import brought the first answer:
+	answers uint8  // how many it has; once at the maximum, it stays there
+	source  uint16 // sourceOf all of them, or mixed
+}
+
+// mixed is the source of answers that did not all come with one import.
+const mixed = 1
+
+// sourceOf tells imports apart, but for one pair in 65 000. It is 0 without an import.
+func sourceOf(o *decision.Outcome) uint16 {
+	if o.ImportID == "" {
+		return 0
+	}
+	return max(uint16(hash.Mix(hash.Of(o.ImportID))), mixed+1)
 }
 
 // extra is what a decision has from Level on, and 0 below it.
 func (a answered) extra() uint64 {
+	extra := uint64(a.source)<<41 | uint64(a.answers)<<33 | uint64(a.family)<<1
 	if a.early {
-		return uint64(a.family)<<1 | 1
+		extra |= 1
 	}
-	return uint64(a.family) << 1
+	return extra
 }
 
 func familyOf(o *decision.Outcome) uint32 {
@@ -118,6 +138,14 @@ func (m *Memory) Add(tenantNumber uint32, o *decision.Outcome, at decision.Time,
 		a.family = cmp.Or(a.family, familyOf(o))
 		if !slices.ContainsFunc(earlier, decision.OutcomeKind.Answers) {
 			a.early = kind.Answers() && o.Counted == nil
+			if level >= levelImports && kind.Answers() && o.ImportID != "" {
+				a.answers, a.source = 1, sourceOf(o)
+			}
+		} else if a.answers > 0 && kind.Answers() {
+			a.answers = min(a.answers, math.MaxUint8-1) + 1
+			if a.source != sourceOf(o) {
+				a.source = mixed
+			}
 		}
 	}
 	t.sum += a.mix()
@@ -164,23 +192,55 @@ func (m *Memory) AnsweredEarly(tenantNumber uint32, o *decision.Outcome) bool {
 }
 
 // Remove takes an outcome that was undone off its decision, unless one of its kind came before it.
-// It reports whether that was the decision's last answer.
-func (m *Memory) Remove(tenantNumber uint32, o *decision.Outcome) (last bool) {
+// last: that was the decision's last answer. others: it was the first, and answers that did not come
+// with its import are left.
+func (m *Memory) Remove(tenantNumber uint32, o *decision.Outcome) (last, others bool) {
 	t, kind := m.tenants[tenantNumber], decision.OutcomeKind{Type: o.Type, Class: o.Class}
-	if o.DecisionID == "" || slices.Contains(o.Earlier, kind) {
-		return false
+	if o.DecisionID == "" {
+		return false, false
 	}
-	answered := o.Answered() // all that is known of a decision that is forgotten
+	var a *answered
 	if t != nil {
-		if a, _ := t.find(o); a != nil {
-			t.sum -= a.mix()
-			a.had &^= t.bit(kind)
-			answered = slices.ContainsFunc(t.kindsOf(a.had), decision.OutcomeKind.Answers)
-			a.early = a.early && answered
-			t.sum += a.mix()
+		a, _ = t.find(o)
+	}
+	if a == nil { // forgotten: the outcome has all that is known
+		return kind.Answers() && !o.Answered(), false
+	}
+	t.sum -= a.mix()
+	defer func() { t.sum += a.mix() }()
+	had, repeats := a.had, slices.Contains(o.Earlier, kind)
+	if !repeats {
+		a.had &^= t.bit(kind)
+	}
+	switch {
+	case !kind.Answers():
+		return false, false
+	case a.answers == 0: // not counted
+		last = !repeats && a.had&t.answerBits() == 0
+	case a.answers == 1:
+		last, a.answers, a.source = true, 0, 0
+		a.had &^= t.answerBits()
+	default:
+		if a.answers < math.MaxUint8 {
+			a.answers--
+		}
+		if a.had&t.answerBits() == 0 { // a later answer is of the same kind
+			a.had = had
+		}
+		others = a.source == mixed && !o.Answered()
+	}
+	a.early = a.early && !last
+	return last, others
+}
+
+// answerBits returns the bits of the kinds that answer a decision.
+func (t *tenant) answerBits() (all uint64) {
+	for i, k := range t.kinds {
+		if k.Answers() {
+			all |= 1 << i
 		}
 	}
-	return kind.Answers() && !answered
+	return all
 }
 
 func (t *tenant) at(number uint64) *answered { return &t.ring[number%uint64(len(t.ring))] }
@@ -371,6 +431,7 @@ func Restore(s string) (*Memory, error) {
 			if version == extraVersion {
 				extra := r.Uvarint()
 				a.family, a.early = uint32(extra>>1), extra&1 == 1
+				a.answers, a.source = uint8(extra>>33), uint16(extra>>41)
 			}
 			last = a.at
 			t.push(a, m.max)

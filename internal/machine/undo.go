@@ -39,24 +39,26 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 		return impression
 	}
 	counted := catalogue.FindImport(m.Catalogue, tenant, c.ImportID)
+	var silences []actors.UndoneAnswer
 	more := ctx.batch.UndoImport(t.Ordinal, c.ImportID, level >= command.LevelUndo, impression, func(o *decision.Outcome, recorded int64) {
 		done.Outcomes++
 		m.forgetKey(ctx, t, o)
 		m.Offers.Undo(t.ID, o, impression(o.Type), level)
-		if o.Counted != nil && catalogue.Labels(o) && level >= command.LevelUndo { // it took the silence back
-			silence := o.Silence()
-			m.Offers.Record(t.ID, &silence, false, ctx.at, level)
-		}
 		if catalogue.Labels(o) {
 			counted.EachTrial(o, func(experimentID, variant string) {
 				m.Trials.Unanswer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At))
-				if o.Counted != nil {
-					m.Trials.Answer(t.ID, experimentID, variant, false, decision.Time(o.Counted.At), ctx.at)
-				}
 			})
 		}
-		if m.Labels.Remove(t.Ordinal, o) && level >= command.LevelUndo && !m.reopen(ctx, t, o) {
-			done.DecisionsLost++
+		if last, others := m.Labels.Remove(t.Ordinal, o); level >= command.LevelUndo {
+			open := last && m.reopen(ctx, t, o, counted)
+			if others {
+				done.DecisionsWithOtherAnswers++
+			} else if last && !open {
+				done.DecisionsLost++
+			}
+			if o.Counted != nil {
+				silences = append(silences, actors.UndoneAnswer{Outcome: o.Clone(), Open: open})
+			}
 		}
 		for id, mr := range t.models {
 			if _, known := learned[id]; !known && mr.learned(o, decision.Time(recorded)) {
@@ -69,9 +71,9 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 			"there are no outcomes of an import %q: it has another name, it is undone, or its outcomes are no longer in the history", c.ImportID)
 	}
 	// The first command takes the whole import out of the evidence, the last what came meanwhile.
-	if m.evidenceTime(ctx) != 0 && (c.Undone == 0 || !more) {
+	if at, whole := m.evidenceTime(ctx), c.Undone == 0 || !more; at != 0 && (whole || len(silences) > 0) {
 		for _, mr := range t.models {
-			mr.Actor.Send(&actors.UndoImport{Index: ctx.index, ImportID: c.ImportID, Pending: ctx.pending})
+			mr.Actor.Send(&actors.UndoImport{Index: ctx.index, ImportID: c.ImportID, At: at, Answers: silences, Pending: ctx.pending})
 		}
 	}
 	for _, model := range learned {
@@ -106,14 +108,30 @@ func (m *Machine) forgetKey(ctx *entryContext, t *tenantRuntime, o *decision.Out
 	}
 }
 
-// reopen lets a decision whose answer was taken back end in silence. It returns false if that is too late.
-func (m *Machine) reopen(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) bool {
+// reopen lets a decision whose last answer was taken back end in silence, and counts its provisional
+// silence again. It returns false if that is too late.
+func (m *Machine) reopen(ctx *entryContext, t *tenantRuntime, o *decision.Outcome, counted catalogue.Import) bool {
+	decided, joined := o.DecidedAt()
+	if window := m.silenceWindow(t, o); joined && window != 0 && ctx.at >= decided+window {
+		return false
+	}
 	if m.local.Pending != nil {
 		m.local.Pending.Unlabel(t.Ordinal, t.ID, o)
 	}
-	decided, joined := o.DecidedAt()
-	window := m.silenceWindow(t, o)
-	return !joined || window == 0 || ctx.at < decided+window
+	if o.Counted == nil {
+		return true
+	}
+	silence := o.Unanswered()
+	m.Offers.Record(t.ID, &silence, false, ctx.at, m.Catalogue.Settings().Level)
+	again := func(experimentID, variant string) {
+		m.Trials.Answer(t.ID, experimentID, variant, false, decision.Time(silence.At), ctx.at)
+	}
+	if o.Answered() { // another import brought the label, so this one may be in no experiment
+		m.Catalogue.EachTrial(t.ID, &silence, again)
+	} else {
+		counted.EachTrial(o, again)
+	}
+	return true
 }
 
 // learned reports whether the model learned from an outcome when it came, or in a training

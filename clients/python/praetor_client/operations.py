@@ -373,7 +373,10 @@ def _repeatable(session: Session, key: str) -> Steps[bool]:
 
 
 def undo_import(session: Session, /, key: str) -> Steps[JSON]:
-    """Takes a whole import back. Returns the number of `outcomes`, the `modelsToTrain` that learned from them, and any `decisionsLost`."""
+    """Takes a whole import back. Returns the number of `outcomes` and the `modelsToTrain` that learned from them.
+
+    `decisionsLost` and `decisionsWithOtherAnswers`, if there are any, count decisions that rates now lack.
+    """
     undone: JSON = {"importId": key, "outcomes": 0, "modelsToTrain": []}
     while True:
         try:
@@ -383,8 +386,9 @@ def undo_import(session: Session, /, key: str) -> Steps[JSON]:
                 return undone
             raise
         undone["outcomes"] += part["outcomes"]
-        if "decisionsLost" in part:
-            undone["decisionsLost"] = undone.get("decisionsLost", 0) + part["decisionsLost"]
+        for count in ("decisionsLost", "decisionsWithOtherAnswers"):
+            if count in part:
+                undone[count] = undone.get(count, 0) + part[count]
         undone["modelsToTrain"] += [m for m in part["modelsToTrain"] if m not in undone["modelsToTrain"]]
         if part["complete"]:
             return undone

@@ -35,6 +35,7 @@ func (s *Outcomes) UndoImport(ctx context.Context, w core.Write, importID string
 		w.IdempotencyKey, w.Fingerprint = "", 0 // a repeated request goes on behind the first command
 		all.Outcomes += done.Outcomes
 		all.DecisionsLost += done.DecisionsLost
+		all.DecisionsWithOtherAnswers += done.DecisionsWithOtherAnswers
 		all.Complete = done.Complete
 		for _, m := range done.ModelsToTrain {
 			if !slices.Contains(all.ModelsToTrain, m) {

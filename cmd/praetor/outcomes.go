@@ -86,12 +86,19 @@ func (c *outcomesUndo) Run(ctx context.Context, env *environment) error {
 		if client.HasStatus(err, http.StatusNotFound) && all.Outcomes > 0 {
 			break // the request before took the last
 		}
-		if err != nil {
+		if client.HasStatus(err, http.StatusNotFound) {
 			return err
+		}
+		if err != nil {
+			if all.Outcomes > 0 { // the next run does not repeat its warnings
+				err = errors.Join(err, c.print(env, all))
+			}
+			return fmt.Errorf("%w\nThe undo may be partial: run it again to complete it", err)
 		}
 		all.ImportID, all.Complete = one.ImportID, one.Complete
 		all.Outcomes += one.Outcomes
 		all.DecisionsLost += one.DecisionsLost
+		all.DecisionsWithOtherAnswers += one.DecisionsWithOtherAnswers
 		for _, m := range one.ModelsToTrain {
 			if !models[m] {
 				models[m] = true
@@ -99,7 +106,12 @@ func (c *outcomesUndo) Run(ctx context.Context, env *environment) error {
 			}
 		}
 	}
-	if all.Complete = true; c.JSON {
+	all.Complete = true
+	return c.print(env, all)
+}
+
+func (c *outcomesUndo) print(env *environment, all api.UndoneImport) error {
+	if c.JSON {
 		return printJSON(env.out, all)
 	}
 	fmt.Fprintf(env.out, "took back %d outcomes of import %s\n", all.Outcomes, c.ImportID)
@@ -107,7 +119,11 @@ func (c *outcomesUndo) Run(ctx context.Context, env *environment) error {
 		fmt.Fprintf(env.out, "%s learned from them: praetor models train %[1]s\n", m.Key)
 	}
 	if all.DecisionsLost > 0 {
-		fmt.Fprintf(env.out, "WARNING: %d decisions now have no answer and get no silence, as their reward windows are over. Rates lack them until you send an outcome for each, also the refusals\n", all.DecisionsLost)
+		fmt.Fprintf(env.out, "WARNING: %d decisions now have no answer and get no silence, as their reward windows are over. Rates lack them until you send an outcome for each, also the refusals, without decisionId\n", all.DecisionsLost)
+	}
+	if all.DecisionsWithOtherAnswers > 0 {
+		fmt.Fprintf(env.out, "WARNING: %d decisions have other answers, which came after this import and do not count. Rates lack them. "+
+			"If another import brought them, undo that too and import it again. Send live answers again, without decisionId. See \"Undoing an import\" in docs/operations.md\n", all.DecisionsWithOtherAnswers)
 	}
 	return nil
 }

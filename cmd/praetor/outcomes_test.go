@@ -39,6 +39,26 @@ func TestImportWideOutcomes(t *testing.T) {
 	}
 }
 
+// An undo adds up what its requests warn of, and says so too when one of them fails.
+func TestAnUndoThatFailsSaysWhatIsLeftToDo(t *testing.T) {
+	clearEnvironment(t)
+	var requests atomic.Int32
+	f := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) > 2 {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		fmt.Fprint(w, `{"outcomes":5,"decisionsLost":1,"decisionsWithOtherAnswers":2}`)
+	}))
+	defer f.Close()
+	code, out, errs := command(t, "outcomes undo july --key prk_test --url "+f.URL)
+	for _, want := range []string{"took back 10 outcomes", "2 decisions now have no answer", "4 decisions have other answers", "may be partial", "run it again"} {
+		if code == exitOK || !strings.Contains(out+errs, want) {
+			t.Errorf("got exit code %d, want a failure with %q: %s%s", code, want, out, errs)
+		}
+	}
+}
+
 // A second run stops when the idempotency keys of the first begin to be forgotten.
 func TestImportStopsWhenItsKeysAreEvicted(t *testing.T) {
 	clearEnvironment(t)

@@ -77,10 +77,11 @@ state("ending trains first, or says that the winner is an old one", async ({ pag
   const o = await api("POST", "v2/optimizations", { name: "Page", model_type: "mab", holdout_percentage: 0, training_data_config: {
     design_factors: [{ name: "headline", dtype: "str", levels: ["a", "b"] }], reward: { name: "order", type: "bool" }, attribution: { type: "last_touch", conversion_window_hours: 24 },
   } }), path = `v2/optimizations/${o.id}`;
+  const timestamp = new Date(Date.now() - 3 * 86400e3).toISOString(); // in the first window, a rival with so few rewards gives the warning delays
   const visits = async (n, winner) => {
-    const events = await times(n, (i) => ({ anonymous_id: winner + i, optimization_id: o.id, variant: { headline: "ab"[i % 2] } }));
+    const events = await times(n, (i) => ({ anonymous_id: winner + i, timestamp, optimization_id: o.id, variant: { headline: "ab"[i % 2] } }));
     await api("POST", "v2/ingest/exposures", { events });
-    await api("POST", "v2/ingest/rewards", { events: events.filter((e) => e.variant.headline === winner).map(({ anonymous_id }) => ({ anonymous_id, name: "order" })) });
+    await api("POST", "v2/ingest/rewards", { events: events.filter((e) => e.variant.headline === winner).map(({ anonymous_id }) => ({ anonymous_id, timestamp, name: "order" })) });
   };
   await visits(10, "a");
   await api("POST", `v2/models/${o.model_id}/train`, {});

@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"cmp"
 	"encoding/base32"
 	"encoding/binary"
 	"slices"
@@ -20,6 +21,11 @@ type InteractionID struct {
 // Less orders ids by recording.
 func (id InteractionID) Less(o InteractionID) bool {
 	return id.Index < o.Index || (id.Index == o.Index && id.Seq < o.Seq)
+}
+
+// Compare orders ids as Less does.
+func (id InteractionID) Compare(o InteractionID) int {
+	return cmp.Or(cmp.Compare(id.Index, o.Index), cmp.Compare(id.Seq, o.Seq))
 }
 
 // IsZero reports whether the id is unset; the log starts at index 1.

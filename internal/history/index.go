@@ -50,7 +50,7 @@ func (k *indexKey) compare(o *indexKey) int {
 		}
 		return 1
 	}
-	order := cmp.Or(cmp.Compare(k.kind, o.kind), cmp.Compare(k.space, o.space), cmp.Compare(k.id.Index, o.id.Index), cmp.Compare(k.id.Seq, o.id.Seq))
+	order := cmp.Or(cmp.Compare(k.kind, o.kind), cmp.Compare(k.space, o.space), k.id.Compare(o.id))
 	switch {
 	case order != 0 || k.gone == o.gone:
 		return order

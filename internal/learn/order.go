@@ -34,7 +34,7 @@ type Timeline struct {
 	Window func(*decision.Outcome) decision.Time
 	Next   func(*decision.Outcome) error
 	// Mix is for a learner that ends too high after a few successes in a row. Outcomes then come in a
-	// random order, the same each time, where their times do not tell the order: among the decisions
+	// random order, the same each time, where their times do not give the order: among the decisions
 	// of one second or date, within a table without timestamps, and up to the last batch of successes.
 	Mix bool
 
@@ -199,11 +199,7 @@ func (a heldOutcome) compare(b heldOutcome) int {
 	if c := cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.lot, b.lot)); c != 0 {
 		return c
 	}
-	return compareIDs(a.ID, b.ID)
-}
-
-func compareIDs(a, b decision.InteractionID) int {
-	return cmp.Or(cmp.Compare(a.Index, b.Index), cmp.Compare(a.Seq, b.Seq))
+	return a.ID.Compare(b.ID)
 }
 
 // held is a heap once it is full. Its length does not change then.

@@ -58,7 +58,7 @@ func FindPasts(scan ScanOutcomes, impression func(outcomeType string) bool) (Pas
 		return nil, err
 	}
 	slices.SortFunc(rows, func(a, b pastRow) int {
-		return cmp.Or(cmp.Compare(a.pair, b.pair), cmp.Compare(a.at, b.at), compareIDs(a.id, b.id))
+		return cmp.Or(cmp.Compare(a.pair, b.pair), cmp.Compare(a.at, b.at), a.id.Compare(b.id))
 	})
 	pasts := Pasts{}
 	for len(rows) > 0 {
@@ -75,7 +75,7 @@ func FindPasts(scan ScanOutcomes, impression func(outcomeType string) bool) (Pas
 // recount counts the rows of one customer with one offer, which are in the order of time.
 func (p Pasts) recount(rows []pastRow) {
 	// The row that was recorded first knows of outcomes that the scan does not have any more.
-	sum := slices.MinFunc(rows, func(a, b pastRow) int { return compareIDs(a.id, b.id) }).before
+	sum := slices.MinFunc(rows, func(a, b pastRow) int { return a.id.Compare(b.id) }).before
 	if sum.LastContactAt > rows[0].at {
 		sum = decision.Summary{}
 	}

@@ -39,6 +39,15 @@ func (t *Table) addDelays(j *Journey) {
 	}
 }
 
+// variantTimings returns the rewards of each variant, and those of all together.
+func (t *Table) variantTimings() (own map[uint16]*timing, pooled timing) {
+	for p, c := range t.byVariant {
+		pooled[p.bin].add(c)
+		entry(&own, p.variant)[p.bin].add(c)
+	}
+	return own, pooled
+}
+
 // ownCurves returns a curve for each variant with young exposures, or nil unless their delays clearly
 // differ. One curve for all is much more exact where it is true.
 //
@@ -54,12 +63,7 @@ func (t *Table) ownCurves() map[uint16]*ownCurve {
 	if !t.delaysDiffer() {
 		return nil
 	}
-	var pooled timing
-	var own map[uint16]*timing
-	for p, c := range t.byVariant {
-		pooled[p.bin].add(c)
-		entry(&own, p.variant)[p.bin].add(c)
-	}
+	own, pooled := t.variantTimings()
 	curves, pooledRisk := map[uint16]*ownCurve{}, pooled.atRisk()
 	for p := range t.young {
 		if curves[p.variant] != nil {

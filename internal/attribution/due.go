@@ -103,10 +103,7 @@ func (t *Table) addDue(all []factorial.Stratum, periods Periods, curves map[uint
 // delaysKnown reports whether enough exposures are so old that every variant would have nearly all
 // its rewards. Before that the curves are cut off, and a slow variant's rate is too low.
 func (t *Table) delaysKnown() bool {
-	var own map[uint16]*timing
-	for p, c := range t.byVariant {
-		entry(&own, p.variant)[p.bin].add(c)
-	}
+	own, _ := t.variantTimings()
 	var old Age
 	for _, x := range own {
 		old = max(old, x.old())

@@ -113,14 +113,18 @@ func TestWinnersByContext(t *testing.T) {
 	}
 }
 
-func TestAWinnerWithASlowerRivalHasAWarning(t *testing.T) {
-	a, now := startAPI(t), time.Now().UTC()
-	at := func(events []string, hoursAgo time.Duration) []string {
+// hoursBefore returns a function that moves events from longAgo to some hours before now.
+func hoursBefore(now time.Time) func(events []string, hours time.Duration) []string {
+	return func(events []string, hours time.Duration) []string {
 		for i := range events {
-			events[i] = strings.Replace(events[i], longAgo, now.Add(-hoursAgo*time.Hour).Format(time.RFC3339), 1)
+			events[i] = strings.Replace(events[i], longAgo, now.Add(-hours*time.Hour).Format(time.RFC3339), 1)
 		}
 		return events
 	}
+}
+
+func TestAWinnerWithASlowerRivalHasAWarning(t *testing.T) {
+	a, at := startAPI(t), hoursBefore(time.Now().UTC())
 	body := strings.Replace(fmt.Sprintf(pageBody, "mab", 0), `{"name"`, `{"excluded_combinations":[{"headline":"long"}],"name"`, 1)
 	for delay, want := range map[time.Duration]string{1: `"warning":false}`, 6: `"warning":true,"reason":"delays","slower_variant_number":2}`} {
 		o, who := a.optimization(body), func(i int) string { return fmt.Sprint(delay, i) }
@@ -143,13 +147,7 @@ func TestAWinnerWithASlowerRivalHasAWarning(t *testing.T) {
 
 // Rewards that have only a date are before the exposures of their day. The quicker variant loses more of them.
 func TestAWinnerWithManyEarlyRewardsHasAWarning(t *testing.T) {
-	a, now := startAPI(t), time.Now().UTC()
-	at := func(events []string, hoursAgo time.Duration) []string {
-		for i := range events {
-			events[i] = strings.Replace(events[i], longAgo, now.Add(-hoursAgo*time.Hour).Format(time.RFC3339), 1)
-		}
-		return events
-	}
+	a, at := startAPI(t), hoursBefore(time.Now().UTC())
 	o := a.optimization(strings.Replace(fmt.Sprintf(pageBody, "mab", 0), `{"name"`, `{"excluded_combinations":[{"headline":"long"}],"name"`, 1))
 	who := func(i int) string { return fmt.Sprint("v", i) }
 	first, ofFirst := seen(o.ID, `{"headline":"short","badge":false}`, 0, 200, 90, who)

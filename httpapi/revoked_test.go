@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// hold sends a request but for the end of its body, and returns when the server is reading that
+// hold sends a request without the end of its body, and returns when the server is reading that
 // body. finish sends the end and returns the status.
 func (a *realServer) hold(method, path, key, body string) (finish func() int) {
 	a.t.Helper()

@@ -77,7 +77,7 @@ type answered struct {
 // mixed is the source of answers that did not all come with one import.
 const mixed = 1
 
-// sourceOf tells imports apart, but for one pair in 65 000. It is 0 without an import.
+// sourceOf distinguishes imports, except one pair in 65 000. It is 0 without an import.
 func sourceOf(o *decision.Outcome) uint16 {
 	if o.ImportID == "" {
 		return 0

@@ -91,7 +91,7 @@ def rank(
     body["offers"] = [_offer(o) for o in offers]
     path = _scorer(model, family, "/score-offer-set")
     raw = yield from session.call("POST", path, body, {"explain": True} if explain else None, scores=True)
-    return Decision.read(raw)
+    return Decision.read(raw, own_id=bool(decision_id))
 
 
 def respond(
@@ -104,6 +104,7 @@ def respond(
     customer: str | int | None = None,
     value: float | None = None,
     attributes: Attributes | None = None,
+    model: str | None = None,
     key: str | None = None,
 ) -> Steps[JSON]:
     """Says what a customer did: "accept", "dismiss", "click" or another outcome type.
@@ -111,14 +112,19 @@ def respond(
     The offer is the first of the decision unless another one is named. Without a
     decision, name the customer. The same `key` again counts nothing twice; each
     call has its own otherwise.
+
+    If `decision` is just an id of your own, name the `model` that ranked.
+    Otherwise a late outcome teaches the models of every family.
     """
     decision_id = decision
     if isinstance(decision, Decision):
         # With these, the outcome is recorded even if the decision was forgotten.
         decision_id = decision.id
         customer, offer = identifier(customer, "customer") or decision.customer, identifier(offer, "offer") or decision.best
+        if decision.own_id:
+            model = model or decision.raw["modelId"]
     body = _given(
-        decisionId=decision_id, outcome=outcome, offerId=offer, customerId=customer,
+        decisionId=decision_id, outcome=outcome, offerId=offer, customerId=customer, modelId=model,
         conversionValue=value, attributes=attributes, idempotencyKey=key or uuid4().hex,
     )  # fmt: skip
     return (yield from session.call("POST", "/api/v1/respond", body, outcomes=True))

@@ -42,6 +42,7 @@ class Decision:
     """A ranking of offers, the best first. Outcomes name it by its `id`.
 
     undistinguished: no input of the model tells the offers apart, so they are in the order of the request.
+    own_id: the caller chose the id, so the engine cannot see the model's family in it.
     """
 
     id: str
@@ -51,6 +52,7 @@ class Decision:
     variant: str | None = None
     raw: dict[str, Any] = field(default_factory=dict, repr=False)
     undistinguished: bool = False
+    own_id: bool = False
 
     @property
     def best(self) -> str:
@@ -58,7 +60,7 @@ class Decision:
         return self.offers[0].offer
 
     @classmethod
-    def read(cls, raw: dict[str, Any]) -> Decision:
+    def read(cls, raw: dict[str, Any], own_id: bool = False) -> Decision:
         offers = [
             OfferScore(
                 s["offerId"],
@@ -72,7 +74,7 @@ class Decision:
             for s in raw["scores"]
         ]
         undistinguished = bool(raw.get("undistinguished"))
-        return cls(raw["decisionId"], offers, raw.get("customerId"), raw["modelKey"], raw.get("variant"), raw, undistinguished)
+        return cls(raw["decisionId"], offers, raw.get("customerId"), raw["modelKey"], raw.get("variant"), raw, undistinguished, own_id)
 
 
 @dataclass(frozen=True)

@@ -1,6 +1,7 @@
 """The client against a real node."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
@@ -21,6 +22,14 @@ def test_a_decision_is_learned(client: Client) -> None:
         decision = client.rank("checkout", OFFERS, customer="new", attributes={"segment": segment})
         expected = {o.offer: o.expected for o in decision.offers}
         assert max(expected, key=lambda o: expected[o] or 0) == offer
+
+
+def test_an_answer_to_a_forgotten_decision_with_an_own_id_stays_in_its_family(client: Client) -> None:
+    mail = client.create_model("mail", "thompson_bandit")
+    decision = client.rank("mail", ["travel"], customer="late", decision_id="order-1")
+    recorded = client.respond(replace(decision, id="forgotten"), "accept")
+    assert not recorded["joined"] and recorded["modelId"] == mail["id"]
+    assert client.respond("forgotten-too", "accept", customer="late", offer="travel", model="mail")["modelId"] == mail["id"]
 
 
 def test_asynchronous(node: tuple[str, str]) -> None:

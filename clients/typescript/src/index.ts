@@ -66,6 +66,8 @@ export interface Decision {
   offers: Schemas["OfferScore"][];
   customer: string | undefined;
   variant: string | undefined;
+  /** The model that ranked, if the caller chose the id: the engine cannot see its family in that id. */
+  modelId?: string;
 }
 
 /** What a visitor sees of an optimization: a level of each factor. */
@@ -141,22 +143,24 @@ export class Client {
       offers: answer.scores,
       customer: answer.customerId ?? undefined,
       variant: answer.variant,
+      ...(more.decisionId ? { modelId: answer.modelId } : {}),
     };
   }
 
   /**
    * Says what a customer did: "accept", "dismiss", "click" or another outcome type. The offer is the
    * first of the decision unless another one is named. Without a decision, name the customer. The same
-   * `key` again counts nothing twice; each call has its own otherwise.
+   * `key` again counts nothing twice; each call has its own otherwise. If `decision` is just an id of your
+   * own, name the `model` that ranked. Otherwise a late outcome teaches the models of every family.
    */
   respond(
     decision: Decision | string | null,
     outcome: string,
-    more: { offer?: string; customer?: string; value?: number; attributes?: Attributes; key?: string } = {},
+    more: { offer?: string; customer?: string; value?: number; attributes?: Attributes; model?: string; key?: string } = {},
   ): Promise<Schemas["Recorded"]> {
     // With its customer and offer, the outcome is recorded even if the decision was forgotten.
     const known = typeof decision === "string" ? { id: decision } : (decision ?? undefined);
-    const { customer, best } = { customer: undefined, best: undefined, ...known };
+    const { customer, best, modelId } = { customer: undefined, best: undefined, modelId: undefined, ...known };
     return this.#call({
       method: "POST",
       path: "/api/v1/respond",
@@ -165,6 +169,7 @@ export class Client {
         outcome,
         offerId: more.offer ?? best,
         customerId: more.customer ?? customer,
+        modelId: more.model ?? modelId,
         conversionValue: more.value,
         attributes: more.attributes,
         idempotencyKey: more.key ?? newKey(),

@@ -50,6 +50,14 @@ test("a decision is learned", async () => {
   }
 });
 
+test("an answer to a forgotten decision with an own id stays in its family", async () => {
+  const mail = await client.request("post", "/api/v1/algorithm-models", { body: { key: "mail", name: "mail", modelType: "thompson_bandit" } });
+  const decision = await client.rank("mail", ["travel"], { customer: "late", decisionId: "order-1" });
+  const recorded = await client.respond({ ...decision, id: "forgotten" }, "accept");
+  assert.deepEqual([recorded.joined, recorded.modelId], [false, mail.id]);
+  assert.equal((await client.respond("forgotten-too", "accept", { customer: "late", offer: "travel", model: "mail" })).modelId, mail.id);
+});
+
 test("a model that does not exist", async () => {
   await assert.rejects(client.score("no-such-model", {}), (e) => e instanceof ApiError && e.status === 404 && e.code === "NOT_FOUND");
 });

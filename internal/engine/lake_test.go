@@ -212,6 +212,41 @@ func TestTrainOnTheLake(t *testing.T) {
 	wantError(t, "TrainOn() of days without outcomes", err, decision.KindUnprocessable, "")
 }
 
+// The files lose erased customers and undone imports later. A training leaves them out at once.
+func TestTrainOnALakeThatIsYetToForget(t *testing.T) {
+	dir := t.TempDir()
+	url, headers := worker(t, stump, "lake")
+	n := fresh(t, into(dir), withWorker(url), func(c *Config) { c.Lake.RemoveAfter = time.Hour })
+	imported := func() []machine.OutcomeInput {
+		all := mixed(140)
+		for i := range all {
+			all[i].ImportID = "july"
+		}
+		return all
+	}
+	n.record(append(mixed(140), imported()...)...)
+	n.wantLake(dir)
+	if _, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "july"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"); err != nil {
+		t.Fatal(err)
+	}
+	n.record(imported()...) // corrected, and c3 is back
+	until(t, n.ctx, func() bool { ids, _ := inLake(t, dir, n.tenant); return len(ids) == 3*140 })
+	all := lakes.Period{From: decision.DateOf(now()) - 1, To: decision.DateOf(now()) + 1}
+	for _, kind := range []decision.ModelType{decision.LogisticRegression, decision.GradientBoosted} {
+		m := n.model(string(kind), kind, "predictors", `[{"field":"x"},{"field":"offer.id","selected":false}]`)
+		got, _, err := n.Training.TrainOn(n.ctx, n.w(), m.ID, &all)
+		if want := n.train(m.ID).SampleCount; err != nil || got.SampleCount != want {
+			t.Errorf("%v: TrainOn() = %d samples, %v; want the history's %d", kind, got.SampleCount, err, want)
+		}
+	}
+	if got := strings.Join(*headers, "\n"); got == "" || strings.Contains(got, `"parts"`) {
+		t.Errorf("the worker got %s, want rows and no files", got)
+	}
+}
+
 // A worker that can read the lake is told where the rows are, and gets none.
 func TestTheWorkerReadsTheLake(t *testing.T) {
 	dir := t.TempDir()

@@ -23,6 +23,23 @@ type Before struct {
 	At    decision.Time // for decisions
 }
 
+// Add adds the rows of a customer, or without one those of an import.
+func (r *Removal) Add(customerID, importID string, b Before) {
+	if r.Customers == nil {
+		r.Customers, r.Imports = map[string]Before{}, map[string]Before{}
+	}
+	if customerID != "" {
+		r.Customers[customerID] = b
+	} else {
+		r.Imports[importID] = b
+	}
+}
+
+// Takes reports whether an interaction with a log index is to go.
+func (r *Removal) Takes(customerID, importID string, index uint64) bool {
+	return index < r.Customers[customerID].Index || index < r.Imports[importID].Index
+}
+
 // Files lists the files that rows may have to be removed from.
 func (r *Removal) Files(ctx context.Context, store objectstore.Store, tenant string) ([]File, error) {
 	all, err := files(ctx, store, interactions, tenant)
@@ -48,9 +65,7 @@ func (r *Removal) Apply(ctx context.Context, store objectstore.Store, f *File) (
 	}
 	return rewrite(ctx, store, f, func(i *Interaction) bool {
 		id, _ := decision.ParseInteractionID(i.InteractionID)
-		customer, erased := r.Customers[i.CustomerID]
-		undone, isUndone := r.Imports[i.ImportID]
-		return erased && id.Index < customer.Index || isUndone && id.Index < undone.Index
+		return r.Takes(i.CustomerID, i.ImportID, id.Index)
 	}, "customerId", "importId")
 }
 

@@ -193,21 +193,32 @@ func WriteDecisions(ctx context.Context, store objectstore.Store, tenant, part s
 	return rows, err
 }
 
-// Count returns how many outcomes some files have, and the log index of the newest one.
-func Count(ctx context.Context, store objectstore.Store, files []File) (n int, last uint64, err error) {
+// Counted is how many outcomes some files have.
+type Counted struct {
+	Rows    int    // that stay
+	Through uint64 // the log index of the newest of these
+	Removed int    // that are to go
+}
+
+// Count counts the outcomes of some files.
+func Count(ctx context.Context, store objectstore.Store, files []File, without *Removal) (c Counted, err error) {
 	for i := range files {
 		if err := read(ctx, store, &files[i], func(rows []struct {
 			InteractionID string `parquet:"interactionId"`
+			CustomerID    string `parquet:"customerId,optional"`
+			ImportID      string `parquet:"importId,optional,dict"`
 		}) error {
 			for _, r := range rows {
-				id, _ := decision.ParseInteractionID(r.InteractionID)
-				last = max(last, id.Index)
+				if id, _ := decision.ParseInteractionID(r.InteractionID); without.Takes(r.CustomerID, r.ImportID, id.Index) {
+					c.Removed++
+				} else {
+					c.Rows, c.Through = c.Rows+1, max(c.Through, id.Index)
+				}
 			}
-			n += len(rows)
 			return nil
 		}); err != nil {
-			return 0, 0, err
+			return Counted{}, err
 		}
 	}
-	return n, last, nil
+	return c, nil
 }

@@ -96,8 +96,8 @@ func TestRanges(t *testing.T) {
 		if err := Scan(t.Context(), store, files, func(o *decision.Outcome) error { seen = append(seen, o.ID.Index); return nil }); err != nil {
 			t.Fatal(err)
 		}
-		if n, last, err := Count(t.Context(), store, files); err != nil || last != r.Through || n != r.Rows {
-			t.Errorf("Count() = %d, %d, %v, want %d, %d", n, last, err, r.Rows, r.Through)
+		if got, err := Count(t.Context(), store, files, &Removal{}); err != nil || got != (Counted{Rows: r.Rows, Through: r.Through}) {
+			t.Errorf("Count() = %+v, %v, want %d rows through %d", got, err, r.Rows, r.Through)
 		}
 		after, full = r.Through, r.Full
 	}

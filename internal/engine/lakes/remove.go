@@ -56,7 +56,7 @@ func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err erro
 	if len(all) == 0 || decision.TimeOf(now.Add(-w.config.RemoveAfter)) < all[0].At {
 		return w.expire(ctx, now)
 	}
-	s := &sweep{tenant: all[0].TenantID, what: lakefile.Removal{Customers: map[string]lakefile.Before{}, Imports: map[string]lakefile.Before{}}}
+	s := &sweep{tenant: all[0].TenantID}
 	latest := decision.TimeOf(now.Add(-w.config.RemoveAfter / 6))
 	for _, r := range all {
 		if r.TenantID != s.tenant {
@@ -66,15 +66,11 @@ func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err erro
 			break
 		}
 		s.through = r.Sequence
-		before := lakefile.Before{Index: r.Before, At: r.At}
-		if r.CustomerID != "" {
-			s.what.Customers[r.CustomerID] = before
-		} else if r.ImportID != "" {
-			s.what.Imports[r.ImportID] = before
-		} else {
+		if r.CustomerID == "" && r.ImportID == "" {
 			w.sweep = s // without files: they are all gone
 			return true, lakefile.RemoveTenant(ctx, w.store, s.tenant)
 		}
+		s.what.Add(r.CustomerID, r.ImportID, lakefile.Before{Index: r.Before, At: r.At})
 	}
 	s.files, err = s.what.Files(ctx, w.store, s.tenant)
 	if err == nil {

@@ -14,12 +14,12 @@ import (
 type Period struct{ From, To decision.Date }
 
 // Outcomes are a tenant's interactions of a period, as they were when Outcomes was called.
+// Erased customers and undone imports are left out, also while the files still have them.
 type Outcomes struct {
-	lakes *Lakes
-	files []lakefile.File
-	Rows  int
-	// Through is the log index of the newest one.
-	Through uint64
+	lakefile.Counted
+	lakes   *Lakes
+	files   []lakefile.File
+	without lakefile.Removal
 }
 
 // Outcomes finds the interactions of a period and counts them.
@@ -38,13 +38,17 @@ func (l *Lakes) Outcomes(ctx context.Context, tenant string, p Period) (*Outcome
 	if t, s := l.Machine.Directory.Tenants()[tenant], l.state(); s.Position(t.Ordinal).Through == 0 && s.Written <= t.CreatedAt {
 		return nil, decision.Errorf(decision.KindUnprocessable, "the lake was not written since this tenant was made; train on the history, or later")
 	}
-	files, err := lakefile.Days(ctx, l.store, tenant, p.From, p.To)
-	if err != nil {
+	o := &Outcomes{lakes: l}
+	for _, r := range l.state().Removals {
+		if r.TenantID == tenant {
+			o.without.Add(r.CustomerID, r.ImportID, lakefile.Before{Index: r.Before, At: r.At})
+		}
+	}
+	var err error
+	if o.files, err = lakefile.Days(ctx, l.store, tenant, p.From, p.To); err != nil {
 		return nil, l.unreadable(err)
 	}
-	o := &Outcomes{lakes: l, files: files}
-	o.Rows, o.Through, err = lakefile.Count(ctx, l.store, files)
-	if err != nil {
+	if o.Counted, err = lakefile.Count(ctx, l.store, o.files, &o.without); err != nil {
 		return nil, l.unreadable(err)
 	}
 	return o, nil
@@ -78,7 +82,7 @@ func (o *Outcomes) Each(ctx context.Context, f func(*decision.Outcome) error) er
 	rows := 0
 	var own error // f's, which is passed on as it is
 	err := lakefile.Scan(ctx, o.lakes.store, o.files, func(outcome *decision.Outcome) error {
-		if outcome.ID.Index > o.Through {
+		if outcome.ID.Index > o.Through || o.without.Takes(outcome.CustomerID, outcome.ImportID, outcome.ID.Index) {
 			return nil
 		}
 		rows++

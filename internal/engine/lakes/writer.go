@@ -237,7 +237,8 @@ func (w *Writer) progress(ctx context.Context, t *catalogue.Tenant, after uint64
 		return p, nil
 	}
 	// The history has lost a part of the range: the files keep it, and are complete.
-	_, last, err := lakefile.Count(ctx, w.store, p.files)
+	counted, err := lakefile.Count(ctx, w.store, p.files, &lakefile.Removal{})
+	last := counted.Through
 	if err != nil || last <= after {
 		return p, err
 	}

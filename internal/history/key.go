@@ -29,6 +29,8 @@ const (
 	indexKeySize = 1 + 4 + 8 + 8 + 4 // of a customer or an import
 )
 
+var kinds = []byte{kindRow, kindCustomer, kindImport, kindState, kindAudit}
+
 func appendID(b []byte, id decision.InteractionID) []byte {
 	b = binary.BigEndian.AppendUint64(b, id.Index)
 	return binary.BigEndian.AppendUint32(b, id.Seq)

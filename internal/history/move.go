@@ -37,12 +37,12 @@ func (s *Store) Entries(ctx context.Context, tenant uint32, through uint64, only
 	if t == nil {
 		return nil
 	}
-	kinds := moving
+	asked := moving
 	if onlyRows {
-		kinds = kinds[:1]
+		asked = asked[:1]
 	}
 	hidden := t.erased.load()
-	for _, kind := range kinds {
+	for _, kind := range asked {
 		start, end := spaceRange(kind, t.space)
 		if kind == kindRow {
 			first := after(*t.floor.Load())

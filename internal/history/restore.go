@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -73,4 +74,49 @@ func (im *image) matches() error {
 		}
 	}
 	return nil
+}
+
+// DropLater removes what a restored checkpoint has of entries after its capture. Where the log goes on
+// as before, they write it again. After a backup they never come, and the rows would show with
+// the next entry: in their tenant, or in a new one that gets their space.
+//
+// It is called after Restore, before the next entry. The tenants that arrive from another cluster
+// are left alone: their rows have the indexes of another log.
+func (s *Store) DropLater(arriving []uint32) error {
+	im, err := s.acquire()
+	if err != nil {
+		return err
+	}
+	defer im.done()
+	b := im.db.NewBatch()
+	defer b.Close()
+	for _, kind := range kinds {
+		unused, _ := spaceRange(kind, im.nextSpace)
+		err = errors.Join(err, b.DeleteRange(unused, []byte{kind + 1}, nil))
+	}
+	for _, t := range im.sorted() {
+		if !slices.Contains(arriving, t.ordinal) {
+			err = errors.Join(err, im.dropLater(b, t.space))
+		}
+	}
+	if err == nil {
+		err = b.Commit(pebble.NoSync)
+	}
+	if err != nil {
+		return fmt.Errorf("history: dropping what is after the snapshot: %w", err)
+	}
+	return nil
+}
+
+func (im *image) dropLater(b *pebble.Batch, space uint32) error {
+	start := appendRowKey(nil, space, decision.InteractionID{Index: im.applied.Load() + 1})
+	_, end := spaceRange(kindRow, space)
+	keys, err := im.keysToDelete(space, start, end)
+	if err != nil || len(keys) == 0 {
+		return err
+	}
+	for i := range keys {
+		err = errors.Join(err, keys[i].addTo(b))
+	}
+	return errors.Join(err, b.DeleteRange(start, end, nil))
 }

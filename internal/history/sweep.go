@@ -165,7 +165,7 @@ func (w *sweeper) do(j *job) error {
 	var err error
 	switch j.kind {
 	case jobSpace:
-		for _, kind := range []byte{kindRow, kindCustomer, kindImport, kindState, kindAudit} {
+		for _, kind := range kinds {
 			start, end := spaceRange(kind, j.space)
 			if err = b.DeleteRange(start, end, nil); err != nil {
 				break
@@ -236,13 +236,21 @@ func deleteKeys(b *pebble.Batch, space uint32, o *decision.Outcome) (err error) 
 	return err
 }
 
-// dropRows reads a segment's rows for their customers and imports: those keys lie anywhere.
+// dropRows drops a segment's rows.
 func (w *sweeper) dropRows(j *job) error {
-	keys := make([]indexKey, 0, segmentRows)
 	start, end := appendRowKey(nil, j.space, j.from), appendRowKey(nil, j.space, after(j.to))
-	it, err := w.image.db.NewIter(&pebble.IterOptions{LowerBound: start, UpperBound: end})
+	keys, err := w.image.keysToDelete(j.space, start, end)
 	if err != nil {
 		return err
+	}
+	return w.image.index.drop(pebble.KeyRange{Start: start, End: end}, keys)
+}
+
+// keysToDelete reads a range of rows for their customers and imports: those keys lie anywhere.
+func (im *image) keysToDelete(space uint32, start, end []byte) (keys []indexKey, err error) {
+	it, err := im.db.NewIter(&pebble.IterOptions{LowerBound: start, UpperBound: end})
+	if err != nil {
+		return nil, err
 	}
 	defer it.Close()
 	var o decision.Outcome
@@ -255,12 +263,12 @@ func (w *sweeper) dropRows(j *job) error {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("dropping interaction %s of space %d: %w", id, j.space, err)
+			return nil, fmt.Errorf("dropping interaction %s of space %d: %w", id, space, err)
 		}
-		keys = appendKeys(keys, j.space, &o, true)
+		if keys == nil {
+			keys = make([]indexKey, 0, segmentRows)
+		}
+		keys = appendKeys(keys, space, &o, true)
 	}
-	if err := it.Error(); err != nil {
-		return err
-	}
-	return w.image.index.drop(pebble.KeyRange{Start: start, End: end}, keys)
+	return keys, it.Error()
 }

@@ -102,6 +102,15 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 	if err := next.Restore(func(name string) (string, error) { return state.ReadNewSection(src, name) }); err != nil {
 		return err
 	}
+	var arriving []uint32
+	for _, t := range next.Catalogue.AllTenants() {
+		if t.Place == catalogue.Arriving {
+			arriving = append(arriving, t.Ordinal)
+		}
+	}
+	if err := m.History.DropLater(arriving); err != nil {
+		return err
+	}
 	m.replaceState(next)
 	m.eraseLocal(m.Erasures.After(applied)...)
 	models, err := state.ReadSection(src, state.SectionModels)

@@ -82,11 +82,12 @@ type Winner struct {
 
 // The reasons of a Winner's warning. It has the first one that applies.
 const (
-	WinnerDays   = "days"          // some days contradict it
-	WinnerLate   = "late_rewards"  // many rewards came after the conversion window
-	WinnerChance = "chance"        // it may lead by chance
-	WinnerDelays = "delays"        // it may only lead because the rewards of a rival take longer
-	WinnerEarly  = "early_rewards" // many rewards have a time before their exposures
+	WinnerDays        = "days"          // some days contradict it
+	WinnerLate        = "late_rewards"  // many rewards came after the conversion window
+	WinnerChance      = "chance"        // it may lead by chance
+	WinnerDelays      = "delays"        // it may only lead because the rewards of a rival take longer
+	WinnerEarly       = "early_rewards" // many rewards have a time before their exposures
+	WinnerProvisional = "provisional"   // it rests on exposures that are younger than the conversion window
 )
 
 func (w *Winner) String() string {
@@ -105,8 +106,10 @@ func (w *Winner) String() string {
 		why = "many rewards came after the conversion window, and do not count"
 	case w.Reason == WinnerEarly:
 		why = "many rewards seem to have a wrong time, and do not count"
+	case w.Reason == WinnerProvisional:
+		why = "it is provisional, as most exposures are younger than the conversion window. Later rewards, as after a free trial, could change it. Let it run, and train again"
 	case w.Reason == WinnerDelays:
-		why = fmt.Sprintf("the rewards of variant %d take longer or have not come yet, and the exposures that have had enough time do not show that it is worse. Let it run, and train again", w.Slower)
+		why = fmt.Sprintf("the rewards of variant %d take longer, and the exposures that have had enough time do not show that it is worse. Let it run, and train again", w.Slower)
 	}
 	return text + ". It is NOT SHOWN TO BE BEST: " + why
 }

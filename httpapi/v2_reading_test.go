@@ -53,3 +53,30 @@ func TestAWarehouseSaysWhatDidNotCount(t *testing.T) {
 	write("e.csv", "anonymous_id,timestamp,headline,badge", fmt.Sprint(noon.Unix(), ",short,false"))
 	has("seconds", a.must(409, post, train, a.editor, "").body, "no observations", "timestamp_unit")
 }
+
+func TestAWinnerFromAWarehouseIsProvisionalInTheFirstWindow(t *testing.T) {
+	root := t.TempDir()
+	a := startAPI(t, func(c *engine.Config) { c.Warehouse.Dir = root })
+	if err := os.Mkdir(filepath.Join(root, "acme"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	a.must(201, post, "/api/v2/warehouse/connections", a.admin, `{"provider":"files","config":{"exposures":{"path":"e.csv"},"rewards":{"path":"r.csv"}}}`)
+	for age, want := range map[time.Duration]string{23: `"warning":true,"reason":"provisional"}`, 25: `"warning":false}`} {
+		at := time.Now().UTC().Add(-age * time.Hour).Truncate(time.Minute).Add(time.Second).Format(time.RFC3339) // never midnight
+		exposures, rewards := "anonymous_id,timestamp,variant_number", "anonymous_id,timestamp"
+		for i := range 400 {
+			exposures += fmt.Sprintf("\nv%d,%s,%d", i, at, 1+i%4)
+			if i%4 == 0 || i < 100 {
+				rewards += fmt.Sprintf("\nv%d,%s", i, at)
+			}
+		}
+		for name, rows := range map[string]string{"e.csv": exposures, "r.csv": rewards} {
+			if err := os.WriteFile(filepath.Join(root, "acme", name), []byte(rows), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := a.trainedResults(a.optimization(fmt.Sprintf(pageBody, "mab", 0))); !strings.Contains(got, want) {
+			t.Errorf("after %d hours: got %s, want %s", age, got, want)
+		}
+	}
+}

@@ -126,7 +126,7 @@ func hoursBefore(now time.Time) func(events []string, hours time.Duration) []str
 func TestAWinnerWithASlowerRivalHasAWarning(t *testing.T) {
 	a, at := startAPI(t), hoursBefore(time.Now().UTC())
 	body := strings.Replace(fmt.Sprintf(pageBody, "mab", 0), `{"name"`, `{"excluded_combinations":[{"headline":"long"}],"name"`, 1)
-	for delay, want := range map[time.Duration]string{1: `"warning":false}`, 6: `"warning":true,"reason":"delays","slower_variant_number":2}`} {
+	for delay, want := range map[time.Duration]string{1: `"reason":"provisional"}`, 6: `"warning":true,"reason":"delays","slower_variant_number":2}`} {
 		o, who := a.optimization(body), func(i int) string { return fmt.Sprint(delay, i) }
 		first, ofFirst := seen(o.ID, `{"headline":"short","badge":false}`, 0, 200, 90, who)
 		second, ofSecond := seen(o.ID, `{"headline":"short","badge":true}`, 200, 200, 30, who)
@@ -160,4 +160,29 @@ func TestAWinnerWithManyEarlyRewardsHasAWarning(t *testing.T) {
 	if got, want := string(results.Winner), `"warning":true,"reason":"early_rewards"`; !strings.Contains(got, want) {
 		t.Errorf("got %s, want %s", got, want)
 	}
+}
+
+// The second variant may have a free trial. Nothing in the first window can show that.
+func TestAWinnerIsProvisionalInTheFirstWindow(t *testing.T) {
+	a, at := startAPI(t), hoursBefore(time.Now().UTC())
+	body := strings.Replace(fmt.Sprintf(pageBody, "mab", 0), `{"name"`, `{"excluded_combinations":[{"headline":"long"}],"name"`, 1)
+	for age, want := range map[time.Duration]string{23: `"warning":true,"reason":"provisional"}`, 25: `"warning":false}`} {
+		o, who := a.optimization(body), func(i int) string { return fmt.Sprint(age, i) }
+		first, ofFirst := seen(o.ID, `{"headline":"short","badge":false}`, 0, 200, 90, who)
+		second, ofSecond := seen(o.ID, `{"headline":"short","badge":true}`, 200, 200, 30, who)
+		beforeLaunch, _ := seen(o.ID, `{"headline":"short","badge":true}`, 400, 3, 0, who)
+		a.ingested("exposures", append(at(append(first, second...), age), beforeLaunch...))
+		a.ingested("rewards", at(append(ofFirst, ofSecond...), age-1))
+		if got := a.trainedResults(o); !strings.Contains(got, want) {
+			t.Errorf("after %d hours: got %s, want %s", age, got, want)
+		}
+	}
+}
+
+// trainedResults trains an optimization and returns its results. Then it archives it, so it takes no further rewards.
+func (a *realServer) trainedResults(o optimizationSeen) string {
+	a.must(200, post, "/api/v2/models/"+o.ModelID+"/train", a.editor, "{}")
+	results := a.must(200, get, "/api/v2/optimizations/"+o.ID+"/results", a.viewer, "")
+	a.must(200, "PATCH", "/api/v2/optimizations/"+o.ID, a.editor, `{"status":"archived"}`)
+	return string(results.body)
 }

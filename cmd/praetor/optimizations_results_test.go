@@ -26,6 +26,7 @@ func TestResultsWarnOfAWinnerThatIsNotShownToBeBest(t *testing.T) {
 			Leader: api.RatesOfDays{Number: 2, Rate: 0.1}, Rival: api.RatesOfDays{Number: 1, Rate: 0.2},
 		}},
 		"the rewards of variant 2 take longer":      {Number: 1, Warning: true, Reason: api.WinnerDelays, Slower: 2},
+		"it is provisional, as most exposures":      {Number: 1, Warning: true, Reason: api.WinnerProvisional},
 		"variant 2 for device=phone":                {Contexts: []api.ContextWinner{{Context: map[string]any{"device": "phone"}, Number: 2}}},
 		"by context, best with a chance of 0.995\n": {ProbBest: 0.995},
 	} {

@@ -9,10 +9,6 @@ const (
 	// delays of a young optimization are cut off at its age.
 	mostRewards  = 0.95
 	doublingBins = 4
-	// A rival has next to no rewards if the winner's rate would give it silentRatio times as many, and
-	// at least silentRewards.
-	silentRatio   = 10
-	silentRewards = 3
 )
 
 // timingPlace is what rewards are counted by. They are no part of the stored state.
@@ -53,12 +49,14 @@ type timing [mature + 1]timingCounts
 // Age is a bin of ages. Those of exposures whose window is over are in the last one.
 type Age uint8
 
+// Mature is that last bin.
+const Mature = Age(mature)
+
 // Pair is a variant and one of its rivals.
 type Pair struct{ Winner, Rival int }
 
 // Slower returns the rivals whose rewards clearly take longer than the winner's, in the contexts in
 // which it wins. Each has the age from which its exposures have nearly all their rewards.
-// Until a window has passed, a rival with next to no rewards is one too: it may have a free trial.
 func (t *Table) Slower(winner func(cell uint64) int) map[Pair]Age {
 	if len(t.visits.timed) > maxTimed { // there are no peers to compare
 		return nil
@@ -73,28 +71,7 @@ func (t *Table) Slower(winner func(cell uint64) int) map[Pair]Age {
 			slower[p] = rival.old()
 		}
 	}
-	if t.Immature() < t.Exposures() {
-		return slower
-	}
-	shown := map[Pair]float64{}
-	for p, c := range t.cells {
-		shown[Pair{winner(p.cell), int(p.variant)}] += float64(c.n)
-	}
-	for p, n := range shown {
-		own := Pair{p.Winner, p.Winner}
-		expected := n * entry(&all, own).rewards() / max(shown[own], 1)
-		if expected >= max(silentRatio*entry(&all, p).rewards(), silentRewards) {
-			slower[p] = mature
-		}
-	}
 	return slower
-}
-
-func (x *timing) rewards() (n float64) {
-	for _, c := range x {
-		n += float64(c.delayed)
-	}
-	return n
 }
 
 // atRisk returns by bin the rewards that came within it or before, of exposures that are older.

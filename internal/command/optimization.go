@@ -24,6 +24,9 @@ const LevelWinner = 13
 // LevelReading is the level from which a training stores what it read from a warehouse.
 const LevelReading = 13
 
+// LevelProvisional is the level from which a training stores whether its winner from a warehouse is provisional.
+const LevelProvisional = 14
+
 // LevelTrim is the level from which a visitor's oldest events make room for its new ones.
 const LevelTrim = 13
 

@@ -105,6 +105,8 @@ type Summary struct {
 	// Reading and Early are of a source that is elsewhere.
 	Reading *attribution.Reading `json:"reading,omitempty" since:"13"`
 	Early   *attribution.Early   `json:"early,omitempty" since:"13"`
+	// Provisional is Plan.Provisional of a source that is elsewhere.
+	Provisional bool `json:"provisional,omitempty" since:"14"`
 }
 
 // Registry has the optimizations of all tenants and their models. Its methods that

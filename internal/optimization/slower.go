@@ -26,7 +26,7 @@ func (p *Plan) CheckDelays(trained *posterior.Trained, table *attribution.Table)
 	}
 	old := slices.Max(slices.Collect(maps.Values(slower)))
 	for _, x := range p.duels(trained, table.PeersFrom(old, p.Model == posterior.MAB)) {
-		if unit := x.unit(); unit > 0 && daycheck.Lead(x.leader.total(unit), x.rival.total(unit)) > holdsErrors {
+		if x.holds() {
 			delete(slower, attribution.Pair{Winner: x.leader.variant, Rival: x.rival.variant})
 		}
 	}
@@ -34,6 +34,24 @@ func (p *Plan) CheckDelays(trained *posterior.Trained, table *attribution.Table)
 		return 0, false
 	}
 	return slices.MinFunc(slices.Collect(maps.Keys(slower)), func(a, b attribution.Pair) int { return cmp.Compare(a.Rival, b.Rival) }).Rival, true
+}
+
+// Provisional reports whether the winners rest on exposures whose rewards may still come: most are younger
+// than the window, and the older ones do not show the lead. No statistic sees rewards that have not come,
+// so until then a variant with a free trial looks just like a worse one. CheckDelays finds it later.
+// Cost: that of Table.Peers, if most exposures are young.
+func (p *Plan) Provisional(trained *posterior.Trained, table *attribution.Table) bool {
+	if 2*table.Immature() <= table.Exposures() {
+		return false
+	}
+	duels := p.duels(trained, table.PeersFrom(attribution.Mature, p.Model == posterior.MAB))
+	return len(duels) == 0 || slices.ContainsFunc(duels, func(x *duel) bool { return !x.holds() })
+}
+
+// holds reports whether a duel shows the winner's lead.
+func (x *duel) holds() bool {
+	unit := x.unit()
+	return unit > 0 && daycheck.Lead(x.leader.total(unit), x.rival.total(unit)) > holdsErrors
 }
 
 // total returns the sum of the days, in a unit.

@@ -29,6 +29,7 @@ type slowMarket struct {
 type look struct {
 	posterior.Verdict
 	doubted  bool // by the delays
+	young    bool // it is provisional
 	variants []posterior.Variant
 }
 
@@ -75,7 +76,7 @@ func (m slowMarket) run(t *testing.T, rng *rand.Rand) look {
 		}
 	}
 	_, doubted := plan.CheckDelays(trained, table)
-	return look{trained.Verdict(), doubted, trained.Variants()}
+	return look{trained.Verdict(), doubted, plan.Provisional(trained, table), trained.Variants()}
 }
 
 // A variant that only leads because it is quick must have a warning. A true winner should have none.
@@ -92,9 +93,6 @@ func TestDelaysOfWinnersAgainstTheTruth(t *testing.T) {
 		{market: market{name: "slow is equal, day 14", truth: equal, delays: slow}, days: 14, wrong: true},
 		{market: market{name: "equal, 18 and 36 hours", truth: equal, delays: [2]float64{18, 36}}, wrong: true},
 		{market: market{name: "equal, a third is slow, day 2", truth: equal, delays: slow}, days: 2, quick: 2.0 / 3, wrong: true},
-		{market: market{name: "a tenth, same delays", truth: rates(0.2, 0.02), delays: same}, waiting: true},
-		{market: market{name: "a fifth, same delays", truth: rates(0.2, 0.04), delays: same}, waiting: true},
-		{market: market{name: "a quarter, rare, bandit", truth: rates(0.02, 0.005), delays: same, bandit: true}, waiting: true},
 		{market: market{name: "same delays", truth: first, delays: same}},
 		{market: market{name: "same delays, bandit", truth: first, delays: same, bandit: true}},
 		{market: market{name: "same delays, 8 variants", truth: rates(0.25, 0.15, 0.15, 0.15, 0.15, 0.15, 0.15, 0.15), variants: 8, delays: same}},
@@ -163,25 +161,45 @@ func TestBanditsWithSlowVariants(t *testing.T) {
 	}
 }
 
-// A rival without rewards may have a free trial. Only a whole window can show that it has none.
-func TestRivalsWithoutRewardsGetOneWindow(t *testing.T) {
-	trial := market{truth: rates(0.1, 0.2), delays: [2]float64{1, 1}}
-	for name, c := range map[string]struct {
+// Until its trials end, a better variant looks just like a worse one. It must not lose without a warning,
+// also when the first window is just over. A clear winner waits only for that window.
+func TestFreeTrialsAgainstTheTruth(t *testing.T) {
+	better, worse := market{truth: rates(0.1, 0.15), delays: [2]float64{1, 1}}, market{truth: rates(0.1, 0.05), delays: [2]float64{1, 1}}
+	bandit, rare, closer := better, better, worse
+	bandit.bandit, rare.truth, closer.truth = true, rates(0.02, 0.03), rates(0.1, 0.075)
+	cases := []struct {
+		name string
 		slowMarket
-		want bool
 	}{
-		"a trial of 5 days":   {slowMarket{market: trial, days: 4, trial: 120}, true},
-		"a few pay at once":   {slowMarket{market: trial, days: 4, trial: 120, quick: 0.02}, true},
-		"no rewards, day 8":   {slowMarket{market: market{truth: rates(0.1, 0), delays: trial.delays}, days: 8}, false},
-		"half as many, day 4": {slowMarket{market: market{truth: rates(0.1, 0.05), delays: trial.delays}, days: 4}, false},
-	} {
-		rng, right := rand.New(rand.NewPCG(18, 2)), 0
+		{"a trial of 5 days, day 4", slowMarket{market: better, days: 4, trial: 120, quick: 0.3, wrong: true}},
+		{"a trial of 6.5 days, day 8", slowMarket{market: better, days: 8, trial: 156, quick: 0.3, wrong: true}},
+		{"no trial, day 8", slowMarket{market: worse, days: 8}},
+		{"nobody pays at once, day 4", slowMarket{market: better, days: 4, trial: 120, wrong: true}},
+		{"a trial of 5 days, day 8", slowMarket{market: better, days: 8, trial: 120, quick: 0.3, wrong: true}},
+		{"bandit, day 4", slowMarket{market: bandit, days: 4, trial: 156, quick: 0.3, wrong: true}},
+		{"bandit, day 8", slowMarket{market: bandit, days: 8, trial: 156, quick: 0.3, wrong: true}},
+		{"rare, day 8", slowMarket{market: rare, days: 8, trial: 156, quick: 0.3, wrong: true}},
+		{"a trial of 6.5 days, day 14", slowMarket{market: better, days: 14, trial: 156, quick: 0.3, wrong: true}},
+		{"bandit, day 14", slowMarket{market: bandit, days: 14, trial: 156, quick: 0.3, wrong: true}},
+		{"rare, day 14", slowMarket{market: rare, days: 14, trial: 156, quick: 0.3, wrong: true}},
+		{"no trial, closer, day 8", slowMarket{market: closer, days: 8, waiting: true}},
+		{"no trial, closer, day 11", slowMarket{market: closer, days: 11, waiting: true}},
+		{"no trial, closer, day 15", slowMarket{market: closer, days: 15}},
+		{"no trial, day 4", slowMarket{market: worse, days: 4, waiting: true}},
+	}
+	if *delayRuns < 10 {
+		cases = cases[:3]
+	}
+	for _, c := range cases {
+		rng, sure, slower, warned := rand.New(rand.NewPCG(18, 2)), 0, 0, 0
 		for range *delayRuns {
-			right += count(c.run(t, rng).doubted == c.want)
+			if l := c.run(t, rng); l.Variant == 0 && l.Shown {
+				sure, slower, warned = sure+1, slower+count(l.doubted), warned+count(l.doubted || l.young)
+			}
 		}
-		t.Logf("%-20s warning %v in %d", name, c.want, right)
-		if 10*right < 9**delayRuns {
-			t.Errorf("%s: got the warning %v in %d of %d runs, want all", name, c.want, right, *delayRuns)
+		t.Logf("%-28s the first variant is shown to be best in %3d, of these with a warning %3d, by the delays %3d", c.name, sure, warned, slower)
+		if c.wrong && 10*(sure-warned) > *delayRuns || !c.wrong && !c.waiting && 10*warned > *delayRuns {
+			t.Errorf("%s: got a warning for %d of %d winners, want it if they are wrong: %v", c.name, warned, sure, c.wrong)
 		}
 	}
 }

@@ -77,7 +77,7 @@ state("ending trains first, or says that the winner is an old one", async ({ pag
   const o = await api("POST", "v2/optimizations", { name: "Page", model_type: "mab", holdout_percentage: 0, training_data_config: {
     design_factors: [{ name: "headline", dtype: "str", levels: ["a", "b"] }], reward: { name: "order", type: "bool" }, attribution: { type: "last_touch", conversion_window_hours: 24 },
   } }), path = `v2/optimizations/${o.id}`;
-  const timestamp = new Date(Date.now() - 3 * 86400e3).toISOString(); // in the first window, a rival with so few rewards gives the warning delays
+  const timestamp = new Date(Date.now() - 3 * 86400e3).toISOString(); // in the first window, a winner has a warning
   const visits = async (n, winner) => {
     const events = await times(n, (i) => ({ anonymous_id: winner + i, timestamp, optimization_id: o.id, variant: { headline: "ab"[i % 2] } }));
     await api("POST", "v2/ingest/exposures", { events });
@@ -152,6 +152,7 @@ state("opposite winners by context are a difference", async ({ page, api, says }
   await then(() => Object.assign(json.measured_lift, { lift_percent: -42, se: 3, p_value: 0 }), /Worse than the baseline by 42\.0\s% so far, but/, /Trying worse variants/);
   await then(() => Object.assign(json.winner, { warning: true, reason: "late_rewards" }), /late rewards could change which is best/);
   await then(() => Object.assign(json.winner, { reason: "delays", slower_variant_number: 2 }), /slower rewards could change which is best/);
+  await then(() => (json.winner.reason = "provisional"), /has a leader so far/, /provisional: most visits are younger/, /still to come could change which is best/);
   await then(() => (json.variants[0].exposures += 2000), /It knew 480 of 2\s480 visits/);
   const day = (date, conversions) => ({ date, treated: { exposures: 200, conversions }, holdout: { exposures: 0 }, variants: [{ number: 1, exposures: 200, conversions }] });
   await then(() => (json.days = [day("2026-01-02", 0), day("2026-01-01", 40)]), /No reward for visits after 1 Jan/);

@@ -65,6 +65,8 @@ type Results struct {
 	Doubt *optimization.Doubt
 	// Slower is nil unless a variant may only be behind a winner because its rewards take longer.
 	Slower *int
+	// Provisional is true while the winners rest on exposures whose rewards may still come.
+	Provisional bool
 }
 
 // OfDay is what the exposures of a variant on one day brought.
@@ -94,7 +96,7 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 		} else if summary.Lift == nil { // the training found nothing to compare
 			r.Lift = factorial.Lift{HoldoutUsers: r.Lift.HoldoutUsers, TreatedUsers: r.Lift.TreatedUsers}
 		}
-		r.NoLift, r.Reading = r.Lift.Reason(p.View.Arms.Holdout), summary.Reading
+		r.NoLift, r.Reading, r.Provisional = r.Lift.Reason(p.View.Arms.Holdout), summary.Reading, summary.Provisional
 		if summary.Early != nil {
 			r.Early = *summary.Early
 		}
@@ -111,7 +113,7 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 		r.Lift, r.Immature, r.Days = seen.Table.Lift(d.HoldoutPercentage), seen.Table.Immature(), seen.Table.Days()
 		r.NoLift, r.Late, r.Early = r.Lift.Reason(seen.Table.Visitors(true)), seen.Table.Late(), seen.Table.Early()
 		if r.Trained != nil {
-			r.Doubt = rt.Plan.CheckDays(r.Trained, seen.Table)
+			r.Doubt, r.Provisional = rt.Plan.CheckDays(r.Trained, seen.Table), rt.Plan.Provisional(r.Trained, seen.Table)
 			if rival, found := rt.Plan.CheckDelays(r.Trained, seen.Table); found {
 				r.Slower = &rival
 			}

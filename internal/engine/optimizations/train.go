@@ -124,6 +124,7 @@ func (t *training) learn(ctx context.Context, j *jobs.Job, begun *machine.BegunT
 		reading, early := table.Reading, table.Early()
 		summary.Reading, summary.Early = &reading, &early
 	}
+	summary.Provisional = source != "" && t.optimizations.Node.Level() >= command.LevelProvisional && plan.Provisional(trained, table)
 	for _, warning := range table.Reading.Warnings {
 		t.optimizations.Log.Warn().Str("tenant", t.rt.TenantID).Str("model", t.modelID).Str("warning", warning).Msg("a training may have misread its warehouse")
 	}

@@ -8,6 +8,14 @@ import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
 import { apart } from "./stats";
 import { describe, doubtfulDays, finding, named, outdated, trainsItself, visitsOf } from "./verdict";
 
+/** By the reason of a winner's warning: the note at the variants, and why the winner is not shown to be best. */
+const doubts: Record<string, { note: string; why: (results: any) => string } | undefined> = {
+  late_rewards: { note: "late rewards could change which is best", why: () => "many rewards came after the conversion window, and do not count" },
+  early_rewards: { note: "rewards with a wrong time could change which is best", why: () => "many rewards seem to have a wrong time, and do not count" },
+  delays: { note: "slower rewards could change which is best", why: (r) => `the rewards of ${named(r, r.winner.slower_variant_number)} seem to take longer, so it may still catch up` },
+  provisional: { note: "rewards that are still to come could change which is best", why: () => "most visits are younger than the conversion window, so another variant may still catch up" },
+};
+
 export function Optimization({ id }: { id: string }) {
   const path = `v2/optimizations/${id}`;
   const optimization = useGet<any>(path), results = useGet<any>(path + "/results?by=day");
@@ -19,7 +27,7 @@ export function Optimization({ id }: { id: string }) {
   const byGroup = !!w && !w.variant_number && (!w.warning || new Set(sure.map((c) => c.variant_number)).size > 1);
   const differ = !!o.summary && !!r && (verdict.decided || byGroup || sure.length > 0 || apart(r.variants.filter((v: any) => v.expected_reward_mean != null).map(expected)));
   const best = differ && w && !w.warning ? r.variants.find((v: any) => v.number === w.variant_number) : undefined;
-  const doubted = w?.days_warning ? "some days put the winner in doubt" : w?.reason === "late_rewards" ? "late rewards could change which is best" : w?.reason === "early_rewards" ? "rewards with a wrong time could change which is best" : w?.reason === "delays" ? "slower rewards could change which is best" : "";
+  const doubted = w?.days_warning ? "some days put the winner in doubt" : doubts[w?.reason]?.note ?? "";
   const untried = o.model_type === "mab" && !numeric && w && r.variants.find((v: any) => v.prob_best > w.prob_best && v.exposures < r.variants.find((x: any) => x.number === w.variant_number).exposures);
   const context = o.model_type === "cmab" ? list((o.training_data_config.context_factors ?? []).map((f: any) => field(f.name))) : "";
   return (
@@ -101,9 +109,8 @@ function doubt(o: any, results: any): string {
     const said = doubtfulDays(o, results);
     return `${who} not shown to be best: ${said.found}. ${said.text}`;
   }
-  if (winner.reason === "late_rewards") return `${who} not shown to be best: many rewards came after the conversion window, and do not count.`;
-  if (winner.reason === "early_rewards") return `${who} not shown to be best: many rewards seem to have a wrong time, and do not count.`;
-  if (winner.reason === "delays") return `${who} not shown to be best: the rewards of ${named(results, winner.slower_variant_number)} seem to take longer, so it may still catch up.`;
+  const why = doubts[winner.reason]?.why(results);
+  if (why) return `${who} not shown to be best: ${why}.`;
   if (!v) return `${who} not shown to be best: a visitor gets the best variant with a chance of ${pct(winner.prob_best)}.`;
   return `${who} not shown to be best: ${v.conversions ? `its chance is ${pct(winner.prob_best)}` : "it has brought nothing"}.`;
 }

@@ -257,6 +257,10 @@ export function finding(o: any, results?: any): Conclusion {
     if (harmful) return { answer: `${answer} so far, but ${wins}`, text: `Trying worse variants can cost that much. The lift is of all visits so far, not of the winner alone. ${text}`, decided, harmful: w.variant_number === 1 };
     if (!o.holdout_percentage && !decided) return { answer: wins[0].toUpperCase() + wins.slice(1), text: `That is from its training on ${num(o.summary.exposures)} of ${plural(visitsOf(results), "visit")}. ${text}`, decided: true };
   }
+  if (live && w?.reason === "provisional" && !misread.length) {
+    const leads = w.variant_number ? `${named(results, w.variant_number)} leads` : "each group of visitors has a leader";
+    return { answer: `${answer}; ${leads} so far`, text: `That is provisional: most visits are younger than the conversion window. Later rewards, as after a free trial, could change it. ${text}`, decided, harmful };
+  }
   return { answer: answer + (misread.length ? ", but the warehouse may be misread" : early?.warning ? ", but many rewards seem to have a wrong time" : late ? ", but late rewards could change that" : ""), text, decided, harmful };
 }
 

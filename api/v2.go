@@ -82,12 +82,13 @@ type Winner struct {
 
 // The reasons of a Winner's warning. It has the first one that applies.
 const (
-	WinnerDays        = "days"          // some days contradict it
-	WinnerLate        = "late_rewards"  // many rewards came after the conversion window
-	WinnerChance      = "chance"        // it may lead by chance
-	WinnerDelays      = "delays"        // it may only lead because the rewards of a rival take longer
-	WinnerEarly       = "early_rewards" // many rewards have a time before their exposures
-	WinnerProvisional = "provisional"   // it rests on exposures that are younger than the conversion window
+	WinnerDays           = "days"            // some days contradict it
+	WinnerLate           = "late_rewards"    // many rewards came after the conversion window
+	WinnerChance         = "chance"          // it may lead by chance
+	WinnerDelays         = "delays"          // it may only lead because the rewards of a rival take longer
+	WinnerEarly          = "early_rewards"   // many rewards have a time before their exposures
+	WinnerUnknownContext = "unknown_context" // a context factor is unknown for nearly all visitors
+	WinnerProvisional    = "provisional"     // it rests on exposures that are younger than the conversion window
 )
 
 func (w *Winner) String() string {
@@ -106,6 +107,8 @@ func (w *Winner) String() string {
 		why = "many rewards came after the conversion window, and do not count"
 	case w.Reason == WinnerEarly:
 		why = "many rewards seem to have a wrong time, and do not count"
+	case w.Reason == WinnerUnknownContext:
+		why = "a context factor is unknown for nearly all visitors, and its levels may have other winners"
 	case w.Reason == WinnerProvisional:
 		why = "it is provisional, as most exposures are younger than the conversion window. Later rewards, as after a free trial, could change it. Let it run, and train again"
 	case w.Reason == WinnerDelays:
@@ -203,6 +206,8 @@ type OptimizationResults struct {
 	Early          *EarlyRewards      `json:"early_rewards,omitempty"` // nil: none
 	Winner         *Winner            `json:"winner,omitempty"`        // nil until trained
 	Reading        *WarehouseReading  `json:"reading,omitempty"`       // of the last training, if it read a warehouse
+	// UnknownFactors are the context factors of a cmab that are unknown for nearly all visitors.
+	UnknownFactors []string `json:"unknown_context_factors,omitempty"`
 }
 
 // LateRewards came after the conversion window of their visitors' last exposures, and count for nothing.

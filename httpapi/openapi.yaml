@@ -5094,7 +5094,7 @@ components:
         variant_number: {type: integer, format: int64, minimum: 1, description: "absent: the contexts have different winners"}
         prob_best: {type: number, format: double, minimum: 0, maximum: 1, description: "the chance that a visitor's winner is the best variant, over the contexts as they were seen"}
         warning: {type: boolean, description: "it is not shown to be best; reason says why"}
-        reason: {type: string, enum: [days, late_rewards, chance, delays, early_rewards, provisional], description: "of the warning, the first that applies. days: see days_warning. late_rewards: the results have late_rewards.warning. chance: prob_best is 0.999 or less, or the winner of a mab has no conversion. delays: see slower_variant_number. early_rewards: the results have early_rewards.warning. provisional: most exposures are younger than the conversion window, and the older ones do not show the winner's lead"}
+        reason: {type: string, enum: [days, late_rewards, chance, delays, early_rewards, unknown_context, provisional], description: "of the warning, the first that applies. days: see days_warning. late_rewards: the results have late_rewards.warning. chance: prob_best is 0.999 or less, or the winner of a mab has no conversion. delays: see slower_variant_number. early_rewards: the results have early_rewards.warning. unknown_context: the results have unknown_context_factors. provisional: most exposures are younger than the conversion window, and the older ones do not show the winner's lead"}
         slower_variant_number: {type: integer, format: int64, minimum: 1, description: "with the reason delays: a variant whose rewards clearly take longer than the winner's. The exposures that have had enough time do not show that it is worse"}
         days_warning: {$ref: "#/components/schemas/V2DaysWarning"}
         contexts: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/V2ContextWinner"}, description: "the contexts that were seen most; absent if there is a variant_number"}
@@ -5175,6 +5175,7 @@ components:
         immature_exposures: {type: integer, format: int64, description: younger than the conversion window}
         late_rewards: {$ref: "#/components/schemas/V2LateRewards"}
         early_rewards: {$ref: "#/components/schemas/V2EarlyRewards"}
+        unknown_context_factors: {type: array, maxItems: 10, items: {type: string}, description: "a warning: the context factors of a cmab that are unknown for nearly all visitors, as with a misspelt name or level. Absent: none, at most 100 exposures, or the observations come from a warehouse"}
         reading: {$ref: "#/components/schemas/V2Reading"}
         winner: {$ref: "#/components/schemas/V2Winner"}
         days:

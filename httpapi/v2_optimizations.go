@@ -194,7 +194,7 @@ func (s *Server) optimizationResults(rq *request) error {
 	}
 	answer := api.OptimizationResults{
 		OptimizationID: r.ID, ModelID: r.Model.ID, ModelStatus: string(r.Model.Status), Variants: variantResults(&r), Immature: r.Immature,
-		Reading: (*api.WarehouseReading)(r.Reading),
+		Reading: (*api.WarehouseReading)(r.Reading), UnknownFactors: r.UnknownFactors,
 	}
 	if l := r.Late; l.Treated+l.Holdout > 0 {
 		answer.Late = &api.LateRewards{Treated: l.Treated, Holdout: l.Holdout, Warning: l.Many()}

@@ -25,6 +25,8 @@ func answerOfWinner(r *optimizations.Results) *api.Winner {
 		w.Reason, w.Slower = api.WinnerDelays, *r.Slower+1
 	case r.Early.Many:
 		w.Reason = api.WinnerEarly
+	case len(r.UnknownFactors) > 0:
+		w.Reason = api.WinnerUnknownContext
 	case r.Provisional:
 		w.Reason = api.WinnerProvisional
 	}

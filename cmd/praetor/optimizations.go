@@ -281,6 +281,9 @@ func printOptimizationResults(w io.Writer, o *api.Optimization, r *api.Optimizat
 			fmt.Fprintln(w, "             A CLOCK SEEMS WRONG: check the timestamps of rewards and exposures, or send none")
 		}
 	}
+	for _, name := range r.UnknownFactors {
+		fmt.Fprintf(w, "context      %q is UNKNOWN for nearly all visitors, so the model cannot choose by it: check the name and the levels that your application sends\n", name)
+	}
 	printReading(w, r.Reading)
 	if r.Immature > 0 {
 		fmt.Fprintf(w, "immature     %d exposures: younger than the conversion window; rates allow for the rewards that are still to come\n", r.Immature)

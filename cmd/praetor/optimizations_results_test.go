@@ -37,3 +37,11 @@ func TestResultsWarnOfAWinnerThatIsNotShownToBeBest(t *testing.T) {
 		}
 	}
 }
+
+func TestResultsWarnOfAnUnknownContextFactor(t *testing.T) {
+	var out strings.Builder
+	err := printOptimizationResults(&out, &api.Optimization{}, &api.OptimizationResults{UnknownFactors: []string{"device"}})
+	if want := `"device" is UNKNOWN`; err != nil || !strings.Contains(out.String(), want) {
+		t.Errorf("got %q, %v, want %q", out.String(), err, want)
+	}
+}

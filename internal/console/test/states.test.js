@@ -159,6 +159,12 @@ state("opposite winners by context are a difference", async ({ page, api, says }
   await then(() => json.variants.forEach((v) => (v.conversions = 0)), /No reward has arrived/);
 });
 
+state("a context factor that nobody has needs somebody", async ({ api, says }) => {
+  const o = await imported(api, "cmab", [[3, "a", 120, 20, "Phone"], [3, "b", 120, 80, "Phone"]]);
+  await says("today", /Needs attention\s+Page\s+The context “device” is unknown for nearly all visitors/);
+  assert.doesNotMatch(await says(`tests/${o.id}`, /Check the names and the levels/, /could have other winners/), /is best|It chooses by/);
+});
+
 state("equal variants have no best one and no important factor", async ({ api, says }) => {
   const o = await api("POST", "v2/optimizations", { name: "Page", model_type: "mab", holdout_percentage: 0, training_data_config: {
     design_factors: ["headline", "button"].map((name) => ({ name, dtype: "str", levels: ["a", "b"] })), reward: { name: "order", type: "bool" }, attribution: { type: "last_touch", conversion_window_hours: 24 },

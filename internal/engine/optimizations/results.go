@@ -67,6 +67,8 @@ type Results struct {
 	Slower *int
 	// Provisional is true while the winners rest on exposures whose rewards may still come.
 	Provisional bool
+	// UnknownFactors are the context factors that next to no visitor has. Of a warehouse, Reading warns of them.
+	UnknownFactors []string
 }
 
 // OfDay is what the exposures of a variant on one day brought.
@@ -105,7 +107,9 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 		if err != nil {
 			return Results{}, err
 		}
-		for _, o := range seen.Table.Observed() {
+		observed := seen.Table.Observed()
+		r.UnknownFactors = rt.Plan.UnknownFactors(observed)
+		for _, o := range observed {
 			r.Counts[o.Variant].Exposures += o.N
 			r.Counts[o.Variant].Trials += o.Trials()
 			r.Counts[o.Variant].Rewards += o.Sum

@@ -6,13 +6,14 @@ import { Interval, Lines, niceMax, Scale } from "./chart";
 import { ago, amount, day, field, list, num, pct, plural } from "./format";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
 import { apart } from "./stats";
-import { describe, doubtfulDays, finding, named, outdated, trainsItself, visitsOf } from "./verdict";
+import { describe, doubtfulDays, finding, named, outdated, trainsItself, unknownFactors, visitsOf } from "./verdict";
 
 /** By the reason of a winner's warning: the note at the variants, and why the winner is not shown to be best. */
 const doubts: Record<string, { note: string; why: (results: any) => string } | undefined> = {
   late_rewards: { note: "late rewards could change which is best", why: () => "many rewards came after the conversion window, and do not count" },
   early_rewards: { note: "rewards with a wrong time could change which is best", why: () => "many rewards seem to have a wrong time, and do not count" },
   delays: { note: "slower rewards could change which is best", why: (r) => `the rewards of ${named(r, r.winner.slower_variant_number)} seem to take longer, so it may still catch up` },
+  unknown_context: { note: "groups of visitors could have other winners", why: (r) => `${unknownFactors(r)}, so groups of them may have other winners` },
   provisional: { note: "rewards that are still to come could change which is best", why: () => "most visits are younger than the conversion window, so another variant may still catch up" },
 };
 
@@ -29,7 +30,7 @@ export function Optimization({ id }: { id: string }) {
   const best = differ && w && !w.warning ? r.variants.find((v: any) => v.number === w.variant_number) : undefined;
   const doubted = w?.days_warning ? "some days put the winner in doubt" : doubts[w?.reason]?.note ?? "";
   const untried = o.model_type === "mab" && !numeric && w && r.variants.find((v: any) => v.prob_best > w.prob_best && v.exposures < r.variants.find((x: any) => x.number === w.variant_number).exposures);
-  const context = o.model_type === "cmab" ? list((o.training_data_config.context_factors ?? []).map((f: any) => field(f.name))) : "";
+  const context = o.model_type === "cmab" ? list((o.training_data_config.context_factors ?? []).filter((f: any) => !r?.unknown_context_factors?.includes(f.name)).map((f: any) => field(f.name))) : "";
   return (
     <div>
       <p class="back"><a href="#/tests">Tests</a></p>

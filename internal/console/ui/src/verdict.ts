@@ -211,6 +211,12 @@ export function doubtfulDays(o: any, results: any): { found: string; text: strin
   };
 }
 
+/** Names the context factors that nearly no visitor has. The names are as the application must send them. */
+export function unknownFactors(results: any): string {
+  const names: string[] = results.unknown_context_factors;
+  return `${list(names.map((name) => `“${name}”`))} ${names.length > 1 ? "are" : "is"} unknown for nearly all visitors`;
+}
+
 /** So many rewards must be missing before that is said. Of 10 that are expected, none comes once in 22 000 times. */
 const missedRewards = 10;
 
@@ -239,6 +245,9 @@ export function finding(o: any, results?: any): Conclusion {
   if (o.model_status === "archived" && o.status !== "archived") return { answer: "It serves nothing: its model is archived", text: "Requests get an error until it has a new model.", decided: false, broken: live };
   const silent = live && results && !late && !early?.warning && unrewarded(o, results);
   if (silent) return { answer: silent, text: `Visitors come, but it cannot learn from them. Check that your application sends the reward “${o.training_data_config.reward.name}”, with the visitor's id.`, decided: false, broken: true };
+  if (live && results?.unknown_context_factors) {
+    return { answer: `The context ${unknownFactors(results)}`, text: `It cannot choose by what it does not know. Check the names and the levels that your application sends; case and spaces matter. ${text}`, decided: false, harmful, broken: true };
+  }
   if (!o.summary && o.model_status !== "archived") {
     if (!live) return { answer: `${ended} without a training`, text: `It knows no winner. ${text}`, decided: false };
     return {

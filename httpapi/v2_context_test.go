@@ -1,0 +1,49 @@
+package httpapi
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// groupOfVisitors is some visitors of the page, long ago.
+type groupOfVisitors struct {
+	badge   bool
+	context string
+	n, hits int
+}
+
+// resultsOfGroups returns the results of a new optimization with two variants, after a training.
+func (a *realServer) resultsOfGroups(model string, groups ...groupOfVisitors) string {
+	o := a.optimization(strings.Replace(fmt.Sprintf(pageBody, model, 0), `{"name"`, `{"excluded_combinations":[{"headline":"long"}],"name"`, 1))
+	for k, g := range groups {
+		variant := fmt.Sprintf(`{"headline":"short","badge":%v},"context":{%s}`, g.badge, g.context)
+		exposures, rewards := seen(o.ID, variant, 1000*k, g.n, g.hits, func(i int) string { return fmt.Sprint("v", i) })
+		a.ingested("exposures", exposures)
+		a.ingested("rewards", rewards)
+	}
+	return a.trainedResults(o)
+}
+
+func TestResultsNameAContextFactorThatIsUnknown(t *testing.T) {
+	a := startAPI(t)
+	for name, c := range map[string]struct {
+		model, context string
+		n, known       int // visitors of each variant with that context; further ones with a right one
+		want           bool
+	}{
+		"a misspelt name":  {"cmab", `"Device":"mobile"`, 200, 1, true},
+		"a misspelt level": {"cmab", `"device":"Mobile"`, 200, 1, true},
+		"known of a few":   {"cmab", ``, 200, 20, false},
+		"too few visitors": {"cmab", ``, 40, 1, false},
+		"a mab":            {"mab", ``, 200, 1, false},
+	} {
+		got := a.resultsOfGroups(c.model, groupOfVisitors{false, c.context, c.n, c.n / 10}, groupOfVisitors{true, c.context, c.n, c.n / 2},
+			groupOfVisitors{true, `"device":"mobile"`, c.known, c.known})
+		for _, part := range []string{`"unknown_context_factors":["device"]`, `"warning":true,"reason":"unknown_context"`} {
+			if strings.Contains(got, part) != c.want {
+				t.Errorf("%s: got %s, want %s: %v", name, got, part, c.want)
+			}
+		}
+	}
+}

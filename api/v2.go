@@ -71,13 +71,14 @@ type Optimization struct {
 
 // Winner is what an optimization serves when it is completed, by its last training.
 type Winner struct {
-	Number   int                `json:"variant_number,omitempty"`        // 0: the contexts have different winners
-	ProbBest float64            `json:"prob_best"`                       // the chance that a visitor's winner is the best variant
-	Warning  bool               `json:"warning"`                         // it is not shown to be best
-	Reason   string             `json:"reason,omitempty"`                // of the warning
-	Days     *WinnerDaysWarning `json:"days_warning,omitempty"`          // with the reason WinnerDays
-	Slower   int                `json:"slower_variant_number,omitempty"` // with the reason WinnerDelays
-	Contexts []ContextWinner    `json:"contexts,omitempty"`              // if Number is 0: the 20 that were seen most
+	Number     int                `json:"variant_number,omitempty"`        // 0: the contexts have different winners
+	ProbBest   float64            `json:"prob_best"`                       // the chance that a visitor's winner is the best variant
+	Warning    bool               `json:"warning"`                         // it is not shown to be best
+	Reason     string             `json:"reason,omitempty"`                // of the warning
+	Days       *WinnerDaysWarning `json:"days_warning,omitempty"`          // with the reason WinnerDays
+	Slower     int                `json:"slower_variant_number,omitempty"` // with the reason WinnerDelays
+	Confounder string             `json:"confounding_factor,omitempty"`    // with the reason WinnerConfounded
+	Contexts   []ContextWinner    `json:"contexts,omitempty"`              // if Number is 0: the 20 that were seen most
 }
 
 // The reasons of a Winner's warning. It has the first one that applies.
@@ -85,6 +86,7 @@ const (
 	WinnerDays           = "days"            // some days contradict it
 	WinnerLate           = "late_rewards"    // many rewards came after the conversion window
 	WinnerChance         = "chance"          // it may lead by chance
+	WinnerConfounded     = "confounded"      // it may only lead because it had the better visitors
 	WinnerDelays         = "delays"          // it may only lead because the rewards of a rival take longer
 	WinnerEarly          = "early_rewards"   // many rewards have a time before their exposures
 	WinnerUnknownContext = "unknown_context" // a context factor is unknown for nearly all visitors
@@ -111,6 +113,8 @@ func (w *Winner) String() string {
 		why = "a context factor is unknown for nearly all visitors, and its levels may have other winners"
 	case w.Reason == WinnerProvisional:
 		why = "it is provisional, as most exposures are younger than the conversion window. Later rewards, as after a free trial, could change it. Let it run, and train again"
+	case w.Reason == WinnerConfounded:
+		why = fmt.Sprintf("it had the better visitors by the context factor %q, and a mab ignores that. Import the observations into a cmab", w.Confounder)
 	case w.Reason == WinnerDelays:
 		why = fmt.Sprintf("the rewards of variant %d take longer, and the exposures that have had enough time do not show that it is worse. Let it run, and train again", w.Slower)
 	}

@@ -47,3 +47,13 @@ func TestResultsNameAContextFactorThatIsUnknown(t *testing.T) {
 		}
 	}
 }
+
+// An old service gave the first variant to most desktop visitors, who buy more. The second is better on each device.
+func TestAWinnerThatHadTheBetterVisitorsHasAWarning(t *testing.T) {
+	const desktop, mobile = `"device":"desktop"`, `"device":"mobile"`
+	got := startAPI(t).resultsOfGroups("mab", groupOfVisitors{false, desktop, 360, 144}, groupOfVisitors{true, desktop, 40, 18},
+		groupOfVisitors{false, mobile, 40, 4}, groupOfVisitors{true, mobile, 360, 45})
+	if want := `"warning":true,"reason":"confounded","confounding_factor":"device"}`; !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

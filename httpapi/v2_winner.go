@@ -21,6 +21,8 @@ func answerOfWinner(r *optimizations.Results) *api.Winner {
 		w.Reason = api.WinnerLate
 	case !v.Shown:
 		w.Reason = api.WinnerChance
+	case r.Confounder != "":
+		w.Reason, w.Confounder = api.WinnerConfounded, r.Confounder
 	case r.Slower != nil:
 		w.Reason, w.Slower = api.WinnerDelays, *r.Slower+1
 	case r.Early.Many:

@@ -27,6 +27,7 @@ func TestResultsWarnOfAWinnerThatIsNotShownToBeBest(t *testing.T) {
 		}},
 		"the rewards of variant 2 take longer":      {Number: 1, Warning: true, Reason: api.WinnerDelays, Slower: 2},
 		"it is provisional, as most exposures":      {Number: 1, Warning: true, Reason: api.WinnerProvisional},
+		`by the context factor "device"`:            {Number: 1, Warning: true, Reason: api.WinnerConfounded, Confounder: "device"},
 		"variant 2 for device=phone":                {Contexts: []api.ContextWinner{{Context: map[string]any{"device": "phone"}, Number: 2}}},
 		"by context, best with a chance of 0.995\n": {ProbBest: 0.995},
 	} {

@@ -159,10 +159,12 @@ state("opposite winners by context are a difference", async ({ page, api, says }
   await then(() => json.variants.forEach((v) => (v.conversions = 0)), /No reward has arrived/);
 });
 
-state("a context factor that nobody has needs somebody", async ({ api, says }) => {
+state("a context factor that nobody has, or that misleads a mab, needs somebody", async ({ api, says }) => {
   const o = await imported(api, "cmab", [[3, "a", 120, 20, "Phone"], [3, "b", 120, 80, "Phone"]]);
   await says("today", /Needs attention\s+Page\s+The context “device” is unknown for nearly all visitors/);
   assert.doesNotMatch(await says(`tests/${o.id}`, /Check the names and the levels/, /could have other winners/), /is best|It chooses by/);
+  const mab = await imported(api, "mab", [[3, "a", 200, 120, "desk"], [3, "b", 20, 13, "desk"], [3, "a", 20, 2, "phone"], [3, "b", 200, 24, "phone"]]);
+  assert.doesNotMatch(await says(`tests/${mab.id}`, /headline a leads, but had the better visitors/, /with the same device/), /is best/);
 });
 
 state("equal variants have no best one and no important factor", async ({ api, says }) => {

@@ -65,6 +65,8 @@ type Results struct {
 	Doubt *optimization.Doubt
 	// Slower is nil unless a variant may only be behind a winner because its rewards take longer.
 	Slower *int
+	// Confounder names a context factor that explains the lead of a mab's winner, if there is one.
+	Confounder string
 	// Provisional is true while the winners rest on exposures whose rewards may still come.
 	Provisional bool
 	// UnknownFactors are the context factors that next to no visitor has. Of a warehouse, Reading warns of them.
@@ -118,6 +120,7 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 		r.NoLift, r.Late, r.Early = r.Lift.Reason(seen.Table.Visitors(true)), seen.Table.Late(), seen.Table.Early()
 		if r.Trained != nil {
 			r.Doubt, r.Provisional = rt.Plan.CheckDays(r.Trained, seen.Table), rt.Plan.Provisional(r.Trained, seen.Table)
+			r.Confounder = rt.Plan.Confounder(r.Trained, observed)
 			if rival, found := rt.Plan.CheckDelays(r.Trained, seen.Table); found {
 				r.Slower = &rival
 			}

@@ -12,6 +12,7 @@ import { describe, doubtfulDays, finding, named, outdated, trainsItself, unknown
 const doubts: Record<string, { note: string; why: (results: any) => string } | undefined> = {
   late_rewards: { note: "late rewards could change which is best", why: () => "many rewards came after the conversion window, and do not count" },
   early_rewards: { note: "rewards with a wrong time could change which is best", why: () => "many rewards seem to have a wrong time, and do not count" },
+  confounded: { note: "the leader had the better visitors", why: (r) => `it had the better visitors by ${field(r.winner.confounding_factor)}, and this type of model ignores that` },
   delays: { note: "slower rewards could change which is best", why: (r) => `the rewards of ${named(r, r.winner.slower_variant_number)} seem to take longer, so it may still catch up` },
   unknown_context: { note: "groups of visitors could have other winners", why: (r) => `${unknownFactors(r)}, so groups of them may have other winners` },
   provisional: { note: "rewards that are still to come could change which is best", why: () => "most visits are younger than the conversion window, so another variant may still catch up" },

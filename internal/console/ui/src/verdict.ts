@@ -260,6 +260,10 @@ export function finding(o: any, results?: any): Conclusion {
     const said = doubtfulDays(o, results);
     return { answer: `Not decided: ${said.found}`, text: `${said.text} ${text}`, decided: false, broken: true };
   }
+  if (live && w?.reason === "confounded") {
+    const factor = field(w.confounding_factor);
+    return { answer: `Not decided: ${named(results, w.variant_number)} leads, but had the better visitors`, text: `Among visitors with the same ${factor} its lead is not shown. A mab ignores ${factor}: import the visits into a cmab. ${text}`, decided: false, harmful, broken: true };
+  }
   const answer = live ? shown[0].toUpperCase() + shown.slice(1) : `${ended}: ${shown}${decided && m ? " while it ran" : ""}`;
   if (live && w && o.summary && !outdated(o, results) && !w.warning && !early?.warning && !misread.length) {
     const wins = w.variant_number ? `${named(results, w.variant_number)} is best` : "each group of visitors has its winner";

@@ -44,6 +44,7 @@ func Batch(rules Rules, periods Periods, now int64, exposures Stream[Exposure], 
 			return nil, err
 		}
 	}
+	t.curves = t.ownCurves()
 	return t, nil
 }
 

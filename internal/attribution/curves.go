@@ -49,7 +49,7 @@ func (t *Table) variantTimings() (own map[uint16]*timing, pooled timing) {
 }
 
 // ownCurves returns a curve for each variant with young exposures, or nil unless their delays clearly
-// differ. One curve for all is much more exact where it is true.
+// differ. One curve for all is much more exact where it is true. Uploaded rewards have no delays.
 //
 // A curve is the product-limit estimate in reverse time (D. Lynden-Bell, Monthly Notices of the Royal
 // Astronomical Society 155, 1971), with Greenwood's variance:
@@ -60,7 +60,7 @@ func (t *Table) variantTimings() (own map[uint16]*timing, pooled timing) {
 // variants together, so a variant without old exposures takes their late rewards. No rate is in it:
 // a season would otherwise look like a delay, and favour the slower variant.
 func (t *Table) ownCurves() map[uint16]*ownCurve {
-	if !t.delaysDiffer() {
+	if t.waits.uploaded() || !t.delaysDiffer() {
 		return nil
 	}
 	own, pooled := t.variantTimings()
@@ -119,8 +119,7 @@ func (t *Table) delaysDiffer() bool {
 // curveEffects returns by variant what the error of its own curve adds to its design effect. That is the
 // variance of the logarithm of its trials, over that of its mean reward.
 func (t *Table) curveEffects(observed []factorial.Observed) map[int]float64 {
-	curves := t.ownCurves()
-	if curves == nil || t.waits.uploaded() {
+	if t.curves == nil {
 		return nil
 	}
 	var young map[uint16]*ages
@@ -133,7 +132,7 @@ func (t *Table) curveEffects(observed []factorial.Observed) map[int]float64 {
 		x.N, x.Outstanding, x.Sum, x.SumSq = x.N+o.N, x.Outstanding+o.Outstanding, x.Sum+o.Sum, x.SumSq+o.SumSq
 	}
 	effects := map[int]float64{}
-	for v, c := range curves {
+	for v, c := range t.curves {
 		_, variance := c.outstanding(young[v])
 		x := entry(&totals, int(v))
 		if trials := x.Trials(); trials*x.SumSq > x.Sum*x.Sum {

@@ -54,6 +54,7 @@ func (s shop) table(rng *rand.Rand) *Table {
 		}
 		w.count(t, exposures, rewards)
 	}
+	t.curves = t.ownCurves()
 	return t
 }
 
@@ -109,7 +110,7 @@ func TestEqualDelaysHaveOneCurve(t *testing.T) {
 	} {
 		rng, own := rand.New(rand.NewPCG(17, 2)), 0
 		for range *curveRuns {
-			if s.table(rng).ownCurves() != nil {
+			if s.table(rng).curves != nil {
 				own++
 			}
 		}

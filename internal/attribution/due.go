@@ -58,7 +58,7 @@ func (t *Table) addConverter(j *Journey) {
 //
 // The curves have the delay after a visitor's latest exposure, but a reward may be that of an earlier
 // one. Then more is due. The error allows for that, see returnError.
-func (t *Table) addDue(all []factorial.Stratum, periods Periods, curves map[uint16]*ownCurve) {
+func (t *Table) addDue(all []factorial.Stratum, periods Periods) {
 	// A visitor is counted in its first period with a share, so a later one may have no visitors.
 	largest := map[float64]int{}
 	for i, p := range periods {
@@ -81,7 +81,7 @@ func (t *Table) addDue(all []factorial.Stratum, periods Periods, curves map[uint
 	}
 	for i := range all {
 		for _, p := range slices.SortedFunc(maps.Keys(young[i]), place.compare) {
-			c, total := curves[p.variant], entry(&totals, p)
+			c, total := t.curves[p.variant], entry(&totals, p)
 			outstanding, _ := c.outstanding(everywhere[p])
 			trials := max(float64(total.n)-outstanding, 1)
 			rate := total.sum.float() * t.rules.unit() / trials

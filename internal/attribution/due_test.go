@@ -43,6 +43,7 @@ func (s holdoutShop) table(rng *rand.Rand) (young, final *Table) {
 		w.count(young, exposures, came)
 		w.count(final, exposures, all)
 	}
+	young.curves, final.curves = young.ownCurves(), final.ownCurves()
 	return young, final
 }
 

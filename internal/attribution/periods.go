@@ -178,11 +178,10 @@ func (t *Table) Lift(percent float64) factorial.Lift {
 			Users:   a.Users, Repeated: o.repeated, Sums: [2]float64{a.Sum, b.Sum}, Products: (t.arm(o.both).SumSq - a.SumSq - b.SumSq) / 2,
 		})
 	}
-	curves := t.ownCurves()
-	if len(curves) == 0 || t.waits.uploaded() {
+	if len(t.curves) == 0 {
 		return factorial.StratifiedLift(all, shared, t.rules.Numeric)
 	}
-	t.addDue(all, s.periods, curves)
+	t.addDue(all, s.periods)
 	l := factorial.StratifiedLift(all, shared, t.rules.Numeric)
 	if !t.delaysKnown() {
 		l.Tested, l.Lower, l.Upper, l.P = false, 0, 0, 0

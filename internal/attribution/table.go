@@ -80,6 +80,7 @@ type Table struct {
 	timings    map[timingPlace]*timingCounts // of the visitors' first rewards
 	byVariant  map[timingPlace]*timingCounts // of all rewards, without cells
 	converters [2]converters                 // treated, held out
+	curves     map[uint16]*ownCurve          // ownCurves, after all visitors are surveyed
 }
 
 // youngPlace is where young exposures are counted.
@@ -188,13 +189,12 @@ func (t *Table) shares() func(uint16, moment) float64 {
 	}
 	share := curve(delays, &ages, exposures-aged, t.rules.Window)
 	uploaded, upload := t.waits.uploaded(), t.momentOf(min(t.waits.latest, t.now+maxSkew))
-	own := t.ownCurves()
 	return func(variant uint16, m moment) float64 {
 		switch {
 		case m.age == mature, m.age == ahead:
 			return 1
-		case !uploaded && own[variant] != nil:
-			return own[variant].share[m.age]
+		case t.curves[variant] != nil:
+			return t.curves[variant].share[m.age]
 		case !uploaded:
 			return share[m.age]
 		case m.age < upload.age || m.slot > upload.slot:

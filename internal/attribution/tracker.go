@@ -86,6 +86,7 @@ func (t *Tracker) Table(now int64) *Table {
 	for _, j := range t.visitors {
 		table.survey(j)
 	}
+	table.curves = table.ownCurves()
 	return table
 }
 

@@ -39,6 +39,10 @@ type NodeDetail struct {
 	ClockSkewMs int64 `json:"clockSkewMs,omitempty"`
 	// NoMajority says that it found the nodes' states to differ, with no state that most nodes have.
 	NoMajority bool `json:"noMajority,omitempty"`
+	// Diverged says that its state differs from that of most nodes.
+	Diverged bool `json:"diverged,omitempty"`
+	// HistoryDamaged says that a file of its history is damaged: it takes no snapshots or backups.
+	HistoryDamaged bool `json:"historyDamaged,omitempty"`
 	// RollbackUntil is when the leader raises the log's level to that of its build. Only the
 	// leader has it, while the rollback window runs.
 	RollbackUntil time.Time `json:"rollbackUntil,omitzero"`

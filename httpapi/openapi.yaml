@@ -6845,6 +6845,8 @@ components:
         rollbackUntil: {type: string, format: date-time, description: "when the leader raises `logLevel` to the level of its build; only the leader has it, while the rollback window runs. A write that needs the new level raises it earlier"}
         clockSkewMs: {type: integer, format: int64, description: "how far its clock is ahead of most voters' clocks; below 0: behind; absent: 0, or not known"}
         noMajority: {type: boolean, description: "at its last comparison the nodes' states differed, and no state was that of most nodes. It stays healthy and in service; absent: false"}
+        diverged: {type: boolean, description: "its state differs from that of most nodes, and it has taken itself out of service; absent: false"}
+        historyDamaged: {type: boolean, description: "a file of its history is damaged, or its storage failed: it takes no snapshots or backups; absent: false"}
         unusableCertificates: {type: integer, format: int64, description: "certificates whose files cannot be used; absent: none"}
         load: {$ref: "#/components/schemas/NodeLoad"}
         certificates:

@@ -201,6 +201,9 @@ func OfMember(n *api.NodeStatus) (found []Ailment) {
 	if n.UnusableCertificates > 0 {
 		found = append(found, Ailment{"praetorcertificateunusable", "the files of a certificate cannot be used", "its log says why; mend them before it restarts"})
 	}
+	if n.HistoryDamaged {
+		found = append(found, Ailment{"praetorhistorydamaged", "its history is damaged: it takes no snapshots or backups", "its log says which file; read the runbook before you restart it, as it may not start again"})
+	}
 	if n.NoMajority {
 		found = append(found, noMajority)
 	}

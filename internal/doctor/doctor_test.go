@@ -102,6 +102,15 @@ func TestDoctorSeesNodesThatAllDiffer(t *testing.T) {
 	}
 }
 
+func TestDoctorSeesADamagedHistoryOfAnyNode(t *testing.T) {
+	s := api.ClusterStatus{Nodes: []api.NodeStatus{{ID: "n2", Role: "voter", Healthy: true, NodeDetail: api.NodeDetail{HistoryDamaged: true}}}}
+	for _, own := range []float64{0, 1} {
+		if got := Of(client.NodeMetrics{"praetor_history_damaged": own}, &s); len(got) != 1 || got[0].Runbook != "praetorhistorydamaged" {
+			t.Errorf("own metric %v: got %v, want praetorhistorydamaged once", own, got)
+		}
+	}
+}
+
 // Connections that are open outlive a certificate, so its member is healthy until it restarts.
 func TestDoctorSeesTheCertificatesOfOtherMembers(t *testing.T) {
 	for left, want := range map[time.Duration]int{-time.Hour: 1, 24 * time.Hour: 1, 100 * 24 * time.Hour: 0} {

@@ -10,10 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/rs/zerolog"
 
+	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/snapshot"
@@ -144,32 +146,39 @@ func TestDamagedBackupIsRefused(t *testing.T) {
 	refused("with something behind it", append(bytes.Clone(whole), 'x'))
 }
 
+// damageHistory flips a bit in a file of the history. flip mends it again.
+func (n *node) damageHistory() (table string, flip func()) {
+	n.t.Helper()
+	tables, _ := filepath.Glob(filepath.Join(n.dir, "history", "live-*", "*.sst"))
+	if len(tables) == 0 {
+		n.t.Fatal("the history has no tables")
+	}
+	flip = func() {
+		f, err := os.OpenFile(tables[0], os.O_RDWR, 0)
+		if err != nil {
+			n.t.Fatal(err)
+		}
+		var b [1]byte
+		_, read := f.ReadAt(b[:], 100)
+		_, written := f.WriteAt([]byte{b[0] ^ 4}, 100)
+		if err := errors.Join(read, written, f.Close()); err != nil {
+			n.t.Fatal(err)
+		}
+	}
+	flip()
+	return tables[0], flip
+}
+
 // A file of the history that rots gets into no snapshot, so into no backup and to no follower.
 // The node says so and goes on.
 func TestADamagedHistoryIsNotBackedUp(t *testing.T) {
 	n := fresh(t)
 	n.record(mixed(300)...)
 	n.backup()
-	tables, _ := filepath.Glob(filepath.Join(n.dir, "history", "live-*", "*.sst"))
-	if len(tables) == 0 {
-		t.Fatal("the history has no tables")
-	}
-	flip := func() {
-		f, err := os.OpenFile(tables[0], os.O_RDWR, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var b [1]byte
-		_, read := f.ReadAt(b[:], 100)
-		_, written := f.WriteAt([]byte{b[0] ^ 4}, 100)
-		if err := errors.Join(read, written, f.Close()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	flip()
+	table, flip := n.damageHistory()
 	n.record(mixed(10)...)
-	if err := n.TakeSnapshot(n.ctx); err == nil || !strings.Contains(err.Error(), filepath.Base(tables[0])) {
-		t.Errorf("TakeSnapshot() = %v, want an error that names %s", err, tables[0])
+	if err := n.TakeSnapshot(n.ctx); err == nil || !strings.Contains(err.Error(), filepath.Base(table)) {
+		t.Errorf("TakeSnapshot() = %v, want an error that names %s", err, table)
 	}
 	if b, err := n.Backup(n.ctx); err == nil {
 		b.Close()
@@ -183,6 +192,73 @@ func TestADamagedHistoryIsNotBackedUp(t *testing.T) {
 	n.backup()
 	if n.Stats().HistoryDamaged {
 		t.Error("the metrics show damage after a snapshot without any")
+	}
+}
+
+// Only the leader writes the daily backups. So a damaged one steps down, but not for another damaged node.
+func TestADamagedLeaderStepsDown(t *testing.T) {
+	var engines sync.Map // by node id
+	nodes := trio(t, func(c *Config) {
+		id := c.Cluster.NodeID
+		c.Cluster.Detail = func() []byte {
+			if e, ok := engines.Load(id); ok {
+				return must(json.Marshal(e.(*Engine).Describe(Load{})))
+			}
+			return nil
+		}
+	})
+	nodes[0].record(mixed(300)...)
+	for _, n := range nodes {
+		engines.Store(n.NodeID, n.Engine)
+		n.backup()
+	}
+	damage := func(n *node) {
+		n.damageHistory()
+		n.record(mixed(10)...)
+		if err := n.TakeSnapshot(n.ctx); err == nil {
+			t.Fatal("TakeSnapshot() succeeded")
+		}
+	}
+	stays := func(n *node, why string) {
+		t.Helper()
+		if n.stepDownIfDamaged(n.ctx) {
+			t.Errorf("%s stepped down, although %s", n.NodeID, why)
+		}
+	}
+	first, others := leader(t, nodes)
+	stays(first, "it is healthy")
+	damage(others[0])
+	damage(first)
+	healthy := others[1]
+	until(t, first.ctx, func() bool {
+		for _, n := range nodes {
+			if n.Leads() {
+				n.stepDownIfDamaged(n.ctx)
+			}
+		}
+		return healthy.Leads()
+	})
+	healthy.backup()
+	damage(healthy)
+	stays(healthy, "all are damaged")
+}
+
+func TestWhoMayFollowADamagedLeader(t *testing.T) {
+	for name, c := range map[string]struct {
+		api.NodeStatus
+		want bool
+	}{
+		"a healthy voter": {api.NodeStatus{Role: "voter", Healthy: true}, true},
+		"itself":          {api.NodeStatus{Role: "leader", Healthy: true}, false},
+		"a replica":       {api.NodeStatus{Role: "nonvoter", Healthy: true}, false},
+		"down":            {api.NodeStatus{Role: "voter"}, false},
+		"damaged":         {api.NodeStatus{Role: "voter", Healthy: true, NodeDetail: api.NodeDetail{HistoryDamaged: true}}, false},
+		"diverged":        {api.NodeStatus{Role: "voter", Healthy: true, NodeDetail: api.NodeDetail{Diverged: true}}, false},
+		"a wrong clock":   {api.NodeStatus{Role: "voter", Healthy: true, NodeDetail: api.NodeDetail{ClockSkewMs: -90_000}}, false},
+	} {
+		if got := fitToLead(&c.NodeStatus); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
 	}
 }
 

@@ -52,6 +52,7 @@ func (e *Engine) Describe(l api.Load) api.NodeDetail {
 	s := e.Node.Status()
 	l.DiskBytes, l.DiskFreeBytes, l.LeaderChanges = s.DiskBytes, s.DiskFree, s.LeaderChanges
 	d := api.NodeDetail{Load: &l, ClockSkewMs: s.ClockSkew.Milliseconds(), NoMajority: e.Checker.NoMajority.Load()}
+	d.Diverged, d.HistoryDamaged = e.Checker.Err() != nil, e.Machine.History.Damaged()
 	if at := e.upgraded.Load(); at > 0 && e.Node.IsLeader() && e.Node.Level() < command.Level {
 		d.RollbackUntil = time.UnixMilli(at).Add(e.config.RollbackWindow).UTC().Truncate(time.Second)
 	}
@@ -74,6 +75,36 @@ func (e *Engine) RemoveNode(ctx context.Context, id string) error { return e.Nod
 // without an id.
 func (e *Engine) TransferLeadership(ctx context.Context, id string) error {
 	return e.Node.TransferLeadership(ctx, id)
+}
+
+// stepDownIfDamaged transfers the leadership if this node's history is damaged, and says whether
+// it did. Only the leader writes the periodic backups and sends snapshots to followers.
+func (e *Engine) stepDownIfDamaged(ctx context.Context) bool {
+	if !e.Machine.History.Damaged() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	for _, n := range e.ClusterStatus(ctx).Nodes {
+		if !fitToLead(&n) {
+			continue
+		}
+		err := e.TransferLeadership(ctx, n.ID)
+		e.Log.Warn().Err(err).Str("to", n.ID).Msg("the history of this node is damaged: stepping down, so that backups go on")
+		if err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// maxLeaderSkew is how far a clock may be off before its leader steps down (logtime.MaxSkew).
+const maxLeaderSkew = time.Minute
+
+// fitToLead says whether a member can take the leadership, and would not step down itself.
+func fitToLead(n *api.NodeStatus) bool {
+	skew := time.Duration(n.ClockSkewMs) * time.Millisecond
+	return n.Role == "voter" && n.Healthy && !n.HistoryDamaged && !n.Diverged && skew.Abs() <= maxLeaderSkew
 }
 
 // Backup is everything that a node has applied, as one stream of bytes.

@@ -93,6 +93,7 @@ func (e *Engine) periodicTasks() []*task {
 			return func(ctx context.Context, now time.Time) { look(ctx, decision.TimeOf(now)) }
 		}},
 		{name: "end_sandboxes", interval: time.Minute, leader: true, begin: at(e.Access.EndSandboxes)},
+		{name: "step_down_if_damaged", interval: time.Minute, leader: true, begin: always(func(ctx context.Context, _ time.Time) { e.stepDownIfDamaged(ctx) })},
 		{name: "cancel_trainings", interval: time.Second, begin: always(func(context.Context, time.Time) { e.Jobs.CancelOrphans() })},
 		{name: "train_optimizations", interval: 5 * time.Second, begin: func() work { return optimizations.NewTrainer(e.Optimizations).Look }},
 		// What this node replicates of what it served. Until then a change of an experiment's

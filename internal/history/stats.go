@@ -30,10 +30,13 @@ func (s *Store) Stats() (Stats, error) {
 	}
 	defer im.done()
 	st := Stats{PendingSweeps: im.sweep.pending(), Erasures: im.sweep.erasures(), DiskReads: im.disk.Reads(), DiskBytes: im.db.Metrics().DiskSpaceUsage() + im.disk.Bytes()}
-	st.Damaged = im.damaged.Load() || s.Err() != nil
+	st.Damaged = s.Damaged()
 	im.addCounts(&st)
 	return st, nil
 }
+
+// Damaged is Stats.Damaged, without the cost of the other figures.
+func (s *Store) Damaged() bool { return s.image.Load().damaged.Load() || s.Err() != nil }
 
 func (im *image) addCounts(st *Stats) {
 	im.mu.Lock()

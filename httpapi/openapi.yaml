@@ -4635,6 +4635,7 @@ components:
         `memory_full`, the node's memory runs short;
         `tenant_memory`, the tenant with its sandboxes has reached its quota of memory, and must delete or reset models;
         `tenant_share`, it sends outcomes faster than its share of the log takes them;
+        `train_timeout`, a training ran for longer than the node permits, and was stopped;
         `body_memory` and `answer_memory`, the memory for large requests or for large answers is in use;
         `reads_busy`, a read waited 30 seconds for its turn;
         `states_busy`, a request that sends or reads the state of a model did so.

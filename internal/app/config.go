@@ -86,6 +86,7 @@ type Config struct {
 	MaxDrop             float64       `env:"PRAETOR_MAX_DROP" default:"0.1" placeholder:"N" help:"Largest share, to 1, of a tenant's interactions, customers or audit entries that lower limits may drop at once; limits that would drop more wait (${env}; ${default})."`
 	RollbackWindow      time.Duration `env:"PRAETOR_ROLLBACK_WINDOW" default:"1h" placeholder:"DURATION" help:"How long after an upgrade the build before can still take over; what only the new build can count begins then (${env}; ${default})."`
 	TrainWorkers        int           `env:"PRAETOR_TRAIN_WORKERS" default:"1" placeholder:"N" help:"Trainings at a time on this node; as many more may read from PostgreSQL (${env}; ${default})."`
+	TrainTimeout        time.Duration `env:"PRAETOR_TRAIN_TIMEOUT" default:"2h" placeholder:"D" help:"How long one training may run; then it fails, and the next one starts (${env}; ${default})."`
 
 	ShadowShare float64 `env:"PRAETOR_SHADOW_SHARE" default:"0.02" placeholder:"N" help:"Share, 0 to 1, of the scores of families with an experiment that all its models score, off the response path (${env}; ${default})."`
 
@@ -188,7 +189,7 @@ func (c *Config) engineConfig() (engine.Config, error) {
 		return cfg, err
 	}
 	cfg.Warehouse.Dir, cfg.Warehouse.Timeout, cfg.Warehouse.Limits.MaxRows = c.WarehouseDir, c.WarehouseTimeout, c.WarehouseMaxRows
-	cfg.TrainWorkers, cfg.ShadowShare = c.TrainWorkers, c.ShadowShare
+	cfg.TrainWorkers, cfg.TrainTimeout, cfg.ShadowShare = c.TrainWorkers, c.TrainTimeout, c.ShadowShare
 	if c.MaxMemory != 0 {
 		cfg.MaxMemory = c.MaxMemory
 	}

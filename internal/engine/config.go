@@ -15,6 +15,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/endpoint"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/engine/jobs"
 	"github.com/praetor-engine/praetor/internal/engine/lakes"
 	"github.com/praetor-engine/praetor/internal/engine/monitoring"
 	"github.com/praetor-engine/praetor/internal/engine/warehouses"
@@ -53,6 +54,8 @@ type Config struct {
 	Worker mlclient.Config
 	// TrainWorkers is how many trainings run at a time on this node. As many more may read from PostgreSQL.
 	TrainWorkers int
+	// TrainTimeout is how long one training may run, so how long it can hold up other tenants.
+	TrainTimeout time.Duration
 	// MaxMemory is what the process may take, in bytes; 0: no limit is known.
 	MaxMemory int64
 	// CheckInterval is the time between two comparisons of the nodes' states.
@@ -121,6 +124,7 @@ func DefaultConfig(dataDir string) Config {
 		RollbackWindow:    DefaultRollbackWindow,
 		Worker:            mlclient.DefaultConfig("", ""),
 		TrainWorkers:      1,
+		TrainTimeout:      jobs.DefaultTimeout,
 		MaxMemory:         core.DefaultMaxMemory(),
 		CheckInterval:     core.DefaultCheckInterval,
 		MonitorScores:     monitor.DefaultScores, MonitorWindow: time.Duration(monitor.DefaultWindow) * time.Millisecond, MonitorInterval: monitoring.DefaultInterval,
@@ -141,7 +145,7 @@ func (c *Config) Validate() error {
 		"MaxSummaryCustomers": c.Limits.MaxSummaryCustomers, "MaxAnswerBytes": c.Limits.MaxAnswerBytes,
 		"MaxModels":       c.Limits.MaxModels,
 		"MaxAuditEntries": c.Limits.MaxAuditEntries, "MaxAuditDays": c.Limits.MaxAuditDays,
-		"TrainWorkers": int64(c.TrainWorkers), "Warehouse.Limits.MaxRows": c.Warehouse.Limits.MaxRows,
+		"TrainWorkers": int64(c.TrainWorkers), "TrainTimeout": int64(c.TrainTimeout), "Warehouse.Limits.MaxRows": c.Warehouse.Limits.MaxRows,
 		"Warehouse.Limits.MaxVisitorRows": int64(c.Warehouse.Limits.MaxVisitorRows), "Warehouse.Timeout": int64(c.Warehouse.Timeout),
 	} {
 		if v < 1 {

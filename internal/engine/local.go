@@ -62,6 +62,7 @@ func openLocal(config *Config, log zerolog.Logger) (*localState, error) {
 		history: store, decisions: decisions, checker: core.NewChecker(config.Cluster.NodeID, log), feed: notifications.NewFeed(),
 		jobs: jobs.NewRunner(config.TrainWorkers), pendingFile: filepath.Join(config.Cluster.DataDir, "pending"),
 	}
+	l.jobs.Timeout = config.TrainTimeout
 	remember := config.Pending
 	remember.Node = config.Cluster.NodeID
 	l.pending = pending.New(remember)

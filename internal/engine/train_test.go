@@ -3,10 +3,12 @@ package engine
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -178,6 +180,22 @@ func (n *node) ended(id string) api.Job {
 		return err == nil && j.FinishedAt != 0
 	})
 	return j
+}
+
+// A training that is stopped at its time limit says so, and leaves the model as it was.
+func TestTrainingsEndAtTheirTimeLimit(t *testing.T) {
+	n := fresh(t, func(c *Config) { c.TrainTimeout = time.Nanosecond })
+	n.record(mixed(300)...)
+	for _, kind := range []decision.ModelType{decision.OnlineLearner, decision.Bayesian, decision.LogisticRegression, decision.ContextualBandit, decision.NeuralCF} {
+		m := n.model(string(kind), kind)
+		_, _, err := n.Training.Train(n.ctx, n.w(), m.ID)
+		if e := (*decision.Error)(nil); !errors.As(err, &e) || e.Reason != jobs.ReasonTimeout {
+			t.Errorf("%s: Train() = %v, want %s", kind, err, jobs.ReasonTimeout)
+		}
+		if got := n.get(m.ID).Version; got != m.Version {
+			t.Errorf("%s: the version is %d, want %d", kind, got, m.Version)
+		}
+	}
 }
 
 func TestJobs(t *testing.T) {

@@ -49,6 +49,9 @@ const maxJobsKept = 1000
 // under way as there are places free: half of them when it is alone, which leaves room for others.
 const maxJobsQueued = 200
 
+// DefaultTimeout leaves room for both fits of a gradient boosted model: the ML worker has an hour for each.
+const DefaultTimeout = 2 * time.Hour
+
 // Runner runs the background work of this node. A job is known to the node that
 // runs it, which others ask, and forgotten by a restart: what it achieves is in the
 // log.
@@ -70,6 +73,8 @@ type Runner struct {
 	// had too little data.
 	Failed, Skipped atomic.Uint64
 
+	// Timeout is how long a job may run. Its wait for a worker does not count.
+	Timeout time.Duration
 	// Patience is how long a cancelled job may go on. Then it counts as ended, although its
 	// trainer does not end: neither its worker nor the node's stop wait for it. Its model cannot be
 	// trained here again.
@@ -126,7 +131,7 @@ func NewRunner(workers int) *Runner {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Runner{
 		byID: map[string]*Job{}, training: map[string]*Job{}, workers: workers, ctx: ctx, stop: cancel,
-		Patience: 10 * time.Second, Owner: func(tenant string) string { return tenant },
+		Timeout: DefaultTimeout, Patience: 10 * time.Second, Owner: func(tenant string) string { return tenant },
 		tenants: func() map[string]catalogue.Tenant { return nil },
 	}
 }
@@ -288,8 +293,14 @@ func countOf(all []*Job, owner tenantKey) (n int) {
 	return n
 }
 
-// attempt does the work, and gives it up when it does not end after it was cancelled.
-func (s *Runner) attempt(ctx context.Context, j *Job, work func(context.Context, *Job) error) error {
+// attempt does the work, and gives it up when it does not end after it was cancelled or timed out.
+func (s *Runner) attempt(ctx context.Context, j *Job, work func(context.Context, *Job) error) (err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeout, &decision.Error{
+		Kind: decision.KindUnavailable, Reason: ReasonTimeout, Err: context.DeadlineExceeded,
+		Msg: fmt.Sprintf("the training was stopped after %v: train on less data or a smaller model, or ask the operator to raise --train-timeout", s.Timeout),
+	})
+	defer cancel()
+	defer func() { err = Cause(ctx, err) }()
 	ended := make(chan error, 1)
 	go func() {
 		err := yielding(func() error { return guarded(ctx, j, work) })
@@ -307,6 +318,17 @@ func (s *Runner) attempt(ctx context.Context, j *Job, work func(context.Context,
 	case <-time.After(s.Patience):
 		return ctx.Err()
 	}
+}
+
+// ReasonTimeout refines the error of a training that ran for longer than Runner.Timeout.
+const ReasonTimeout = "train_timeout"
+
+// Cause returns the error of a job's work, or that of Runner.Timeout if this ended the work.
+func Cause(ctx context.Context, err error) error {
+	if errors.Is(err, context.DeadlineExceeded) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return context.Cause(ctx)
+	}
+	return err
 }
 
 // release lets the job's model be trained again.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -47,6 +48,35 @@ func TestATrainerThatDoesNotEnd(t *testing.T) {
 	s.Close()
 	close(release)
 	<-ended
+}
+
+// A training holds up other tenants until its time is over, also if its trainer does not end.
+func TestATrainingHasATimeLimit(t *testing.T) {
+	release := make(chan struct{})
+	defer close(release)
+	r := NewRunner(1)
+	defer r.Close()
+	r.Timeout, r.Patience = time.Millisecond, 0
+	var all []*Job
+	for tenant, work := range map[string]func(context.Context, *Job) error{
+		"slow":  func(ctx context.Context, _ *Job) error { <-ctx.Done(); return ctx.Err() },
+		"stuck": func(context.Context, *Job) error { <-release; return nil },
+	} {
+		j, err := r.StartFor(&core.Write{}, tenant, tenant, TriggerSchedule, work)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, j)
+	}
+	for _, j := range all {
+		<-j.Done
+		if got := j.Snapshot(); got.Status != JobFailed || !strings.Contains(got.Error.Message, "--train-timeout") {
+			t.Errorf("%s is %s with %v, want a failure that names the flag", got.ModelID, got.Status, j.Err)
+		}
+	}
+	if got := r.Failed.Load(); got != 2 {
+		t.Errorf("%d failures are counted, want 2", got)
+	}
 }
 
 // However many trainings a tenant starts, others can start theirs.

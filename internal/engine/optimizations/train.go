@@ -86,7 +86,7 @@ func (t *training) run(ctx context.Context, j *jobs.Job) error {
 	j.Report(0.1)
 	result, err := t.learn(ctx, j, begun)
 	if err != nil {
-		t.abandon(begun.Model.Run, err)
+		t.abandon(begun.Model.Run, jobs.Cause(ctx, err))
 		return err
 	}
 	result.ModelID, result.Run = t.modelID, begun.Model.Run

@@ -3,6 +3,7 @@ package training
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"github.com/praetor-engine/praetor/api"
@@ -92,8 +93,8 @@ func (s *Training) submit(ctx context.Context, w core.Write, id, trigger string,
 		return nil, err
 	}
 	return s.jobs.StartFor(&w, mr.TenantID, id, trigger, func(job context.Context, j *jobs.Job) error {
-		err := s.train(trace.Carry(job, ctx), w, mr, j, on)
-		if err != nil && trigger != jobs.TriggerRequest && job.Err() == nil { // no client waits for it, and it was not cancelled
+		err := jobs.Cause(job, s.train(trace.Carry(job, ctx), w, mr, j, on))
+		if err != nil && trigger != jobs.TriggerRequest && !errors.Is(job.Err(), context.Canceled) { // no client waits for it, and it was not cancelled
 			s.Log.Warn().Err(err).Str("tenant", mr.TenantID).Str("model", id).Str("job", j.ID).Str("trigger", trigger).
 				Msg("a training failed; the model stays as it was")
 		}

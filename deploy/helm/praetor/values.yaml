@@ -25,11 +25,18 @@ nodeTLS:
 settings: {}
 
 backup:
-  # s3://BUCKET/PREFIX; empty: none. The chart mounts no volume for a directory.
+  # s3://BUCKET/PREFIX, or /backups with claimName; empty: none.
   # settings has AWS_REGION, and AWS_ENDPOINT_URL where it is not Amazon's.
   to: ""
   # A secret with a file named credentials, as Amazon's tools have it. Empty: the service account's role.
   secretName: ""
+  # A PersistentVolumeClaim of your own, which every pod mounts at /backups. For several pods it must be ReadWriteMany.
+  claimName: ""
+  # Only during a restore (docs/runbook.md#restore-in-kubernetes): the backup, s3://BUCKET/PREFIX/NAME or /backups/NAME.
+  # While it is set, no voter starts with a volume that has data.
+  restoreFrom: ""
+  # How many restores were in use since that backup was taken.
+  earlierRestores: 0
 # Where the history goes as Parquet for other tools, s3://BUCKET/PREFIX; empty: nowhere. The credentials are those of the backups.
 lake: ""
 # Of the pods, such as one with a role that may write the backups.

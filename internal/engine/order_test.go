@@ -155,3 +155,73 @@ func TestTrainingWarnsOfAnswersThatItLeavesOut(t *testing.T) {
 	f("early", true, "", shown, row{"accept", "a", -5})
 	f("a page", true, "100 answers", row{"dismiss", "a", 0}, row{"accept", "b", 0})
 }
+
+// historyModel trains a model on the customers' history alone. It returns the AUC and the warnings.
+func (n *node) historyModel() (auc float64, warnings string) {
+	n.t.Helper()
+	m := n.model("m", decision.LogisticRegression, "interactionFeatures", `{"features":["impressions","positives","negatives","daysSinceContact"]}`)
+	metrics := n.train(m.ID).Metrics
+	return metrics.AUC, strings.Join(metrics.Warnings, "\n")
+}
+
+// contacts are ten answers of each of 200 customers, a day apart. With fatigue the rate falls from 0.6 by
+// a third with each contact; without it is 0.2.
+func contacts(fatigue bool) (all []machine.OutcomeInput) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	for i := range 2000 {
+		o, rate := outcome("dismiss", fmt.Sprint("c", i%200), "a"), 0.2
+		if fatigue {
+			rate = 0.6 * math.Pow(2.0/3, float64(i/200))
+		}
+		if o.At = int64(i/200+1) * int64(24*oneHour); rng.Float64() < rate {
+			o.Type = "accept"
+		}
+		all = append(all, o)
+	}
+	return all
+}
+
+// Where times give no order, a table that is sorted by its answers must not give them away.
+func TestInteractionFeaturesOfATableWithoutTimes(t *testing.T) {
+	f := func(name string, fatigue bool, order string, at func(int64) int64, warning string) {
+		t.Helper()
+		table := contacts(fatigue)
+		slices.SortStableFunc(table, tableOrders[order])
+		for i := range table {
+			table[i].At = at(table[i].At)
+		}
+		n := fresh(t, quick)
+		for part := range slices.Chunk(table, 490) {
+			n.record(part...)
+		}
+		auc, warnings := n.historyModel()
+		if fatigue && auc < 0.65 || !fatigue && auc > 0.6 || !strings.Contains(warnings, warning) || warning == "" && warnings != "" {
+			t.Errorf("%s, %s, fatigue %v: got the AUC %.3f and the warnings %q, want %q", name, order, fatigue, auc, warnings, warning)
+		}
+	}
+	none := func(int64) int64 { return 0 }
+	week := func(at int64) int64 { return (at/int64(7*24*oneHour) + 1) * int64(7*24*oneHour) }
+	f("no times", false, "refusals first", none, "sorted by their answers")
+	f("weeks", false, "refusals first", week, "sorted by their answers")
+	f("no times", true, "oldest first", none, "order of recording")
+	f("days", true, "refusals first", func(at int64) int64 { return at }, "")
+}
+
+// A yes takes hours and a no a minute. The age of an answer's own impression must not give that away.
+func TestInteractionFeaturesOfAnswersAfterImpressions(t *testing.T) {
+	for _, c := range []struct{ ids, fatigue bool }{{true, false}, {false, false}, {false, true}} {
+		var table []machine.OutcomeInput
+		for i, answer := range contacts(c.fatigue) {
+			if c.ids {
+				answer.DecisionID = fmt.Sprint("d", i)
+			}
+			shown := answer
+			shown.Type = "impression"
+			answer.At += map[string]int64{"accept": 3 * int64(oneHour), "dismiss": 60_000}[answer.Type]
+			table = append(table, shown, answer)
+		}
+		if auc, warnings := withTable(t, table, "oldest first").historyModel(); c.fatigue && auc < 0.65 || !c.fatigue && auc > 0.6 || warnings != "" {
+			t.Errorf("%+v: got the AUC %.3f and the warnings %q", c, auc, warnings)
+		}
+	}
+}

@@ -123,15 +123,7 @@ func labels(t testing.TB, log []decision.Outcome) (got []string) {
 func joined(t testing.TB, log []decision.Outcome) (got []decision.Outcome) {
 	t.Helper()
 	s := Spec{Reward: Reward{Window: DefaultRewardWindow, Silence: true}}
-	scan := func(f func(*decision.Outcome) error) error {
-		for _, o := range log { // a copy, which f may change
-			if err := f(&o); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	err := s.JoinImpressions(scan, func(o string) bool { return o == "impression" }, new(Dropped), func(o *decision.Outcome) error {
+	err := s.JoinImpressions(scanOf(log), func(o string) bool { return o == "impression" }, new(Dropped), func(o *decision.Outcome) error {
 		if _, _, ok := s.Label(o); ok {
 			got = append(got, *o)
 		}

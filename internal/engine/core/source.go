@@ -37,6 +37,7 @@ type Source struct {
 	answers                  atomic.Int64 // labels of remembered decisions
 	mixed                    atomic.Int64 // rows up to the last batch of successes
 	pasts                    atomic.Pointer[learn.Pasts]
+	ties                     atomic.Pointer[learn.Ties]
 	offerName                atomic.Pointer[offerName]
 	dropped                  atomic.Pointer[learn.Dropped]
 }
@@ -54,6 +55,7 @@ func (s *Source) Describe(m *learn.Metrics) {
 	}
 	m.Warnings = append(m.Warnings, s.offerName.Load().warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.dropped.Load().Warnings()...)
+	m.Warnings = append(m.Warnings, s.ties.Load().Warnings()...)
 	if m.Evaluation == learn.EvaluationHoldout {
 		if m.HeldOutBy = learn.ByRow; s.ByCustomer {
 			m.HeldOutBy = learn.ByCustomer
@@ -102,7 +104,12 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	defer s.offerName.Store(&name)
 	var dropped learn.Dropped
 	defer s.dropped.Store(&dropped)
+	var ties learn.Ties
+	defer s.ties.Store(&ties)
 	example := func(o *decision.Outcome) error {
+		if positive, _, ok := s.Spec.Label(o); ok {
+			pasts.AsShown(o, positive, &ties)
+		}
 		if !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
 			return nil
 		}
@@ -133,16 +140,16 @@ func (s *Source) each(ctx context.Context, f func(*decision.Outcome) error) erro
 }
 
 // Pasts returns the corrections of the interaction features of a training. The first call finds them.
-func (s *Source) Pasts(ctx context.Context) (learn.Pasts, error) {
+func (s *Source) Pasts(ctx context.Context) (*learn.Pasts, error) {
 	if s.At == 0 || len(s.Spec.InteractionInputs) == 0 {
 		return nil, nil
 	}
 	if found := s.pasts.Load(); found != nil {
-		return *found, nil
+		return found, nil
 	}
 	found, err := learn.FindPasts(func(f func(*decision.Outcome) error) error { return s.each(ctx, f) }, s.impressionTypes())
 	if err == nil {
-		s.pasts.Store(&found)
+		s.pasts.Store(found)
 	}
 	return found, err
 }

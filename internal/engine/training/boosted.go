@@ -66,7 +66,7 @@ func (s *Training) trainBoosted(ctx context.Context, spec learn.Spec, src learn.
 		if err != nil {
 			return learn.Trained{}, err
 		}
-		if len(pasts) == 0 { // else the files have wrong interaction features
+		if pasts.None() { // else the files have wrong interaction features
 			g.files = l.from.Parts()
 			g.order = lakerows.Order{Through: l.from.Through, ModelID: l.ModelID, Spec: spec, Columns: enc.Columns(), ByCustomer: l.ByCustomer}
 		}

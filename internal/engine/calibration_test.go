@@ -2,9 +2,11 @@ package engine
 
 import (
 	"bytes"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -90,4 +92,56 @@ func TestCalibrationOffNeedsItsLevel(t *testing.T) {
 	if got := n.alertsOf(n.tenant, monitoring.AlertFilter{Rule: monitor.RuleCalibration}); len(got) != 0 {
 		t.Errorf("at level %d: got %+v, want no alert", n.Node.Level(), got)
 	}
+}
+
+// Every 50th outcome of the offer "weak" is a success, and every 5th of the others.
+func TestNeverTrainedOpensAndCloses(t *testing.T) {
+	const onlyWeak = `"filter":{"offerIds":["weak"]}`
+	n := fresh(t, quick)
+	want := map[string]string{} // by model, a part of the message
+	model := func(message string, kind decision.ModelType, fields ...string) string {
+		m := n.model(fmt.Sprint("m", len(want)), kind, fields...)
+		want[m.ID] = message
+		n.promised(m.ID, now(), 270) // it is in use
+		return m.ID
+	}
+	weak := model(`the weak offer "weak"`, decision.OnlineLearner)
+	model("config.biasLearningRate", decision.OnlineLearner, "learningConfig", `{`+onlyWeak+`}`)
+	model("config.smoothing", decision.Bayesian, "learningConfig", `{"autoLearn":true,`+onlyWeak+`}`)
+	model("", decision.Bayesian, "learningConfig", `{"autoLearn":true,`+onlyWeak+`}`, "config", `{"smoothing":"prior"}`)
+	model("", decision.Bayesian, "learningConfig", `{"autoLearn":true}`)
+	model("", decision.OnlineLearner, "learningConfig", `{"filter":{"offerIds":["a","b"]}}`)
+	model("", decision.OnlineLearner, "learningConfig", `{"adaptive":"ladder"}`)
+	model("", decision.OnlineLearner, "learningConfig", `{`+onlyWeak+`}`, "modelState", `{"bias":-4,"weights":{"x":0.1}}`)
+	var all []machine.OutcomeInput
+	for i := range 3000 {
+		o := outcome("dismiss", fmt.Sprint("c", i), []string{"weak", "a", "b"}[i%3])
+		if i/3%[]int{50, 5, 5}[i%3] == 0 {
+			o.Type = "accept"
+		}
+		all = append(all, o)
+	}
+	for part := range slices.Chunk(all, 500) {
+		n.record(part...)
+	}
+	w, at := monitoring.NewWatcher(n.Monitoring), now()
+	check := func(when string, want map[string]string) {
+		t.Helper()
+		w.Look(n.ctx, at)
+		at += oneHour
+		w.Look(n.ctx, at)
+		got := map[string]string{}
+		for _, a := range n.alertsOf(n.tenant, monitoring.AlertFilter{State: monitor.Open, Rule: "never_trained"}) {
+			got[a.ModelID] = a.Message
+		}
+		for id, part := range want {
+			if !strings.Contains(got[id], part) || part == "" && got[id] != "" {
+				t.Errorf("%s: got %q, want %q", when, got[id], part)
+			}
+		}
+	}
+	check("never trained", want)
+	n.train(weak)
+	want[weak] = ""
+	check("after one training", want)
 }

@@ -32,6 +32,7 @@ const (
 	RuleImpressions   = "impressions_missing"
 	RuleLate          = "answers_late"
 	RuleCalibration   = "calibration_off"
+	RuleUntrained     = "never_trained"
 )
 
 // Rule says what is looked at, and when it is good. Audit entries and events have its
@@ -71,6 +72,7 @@ const (
 	unshownShare    = 0.02 // of all yeses
 	leastLate       = 20   // yeses after their reward windows, in a week
 	lateShare       = 0.2  // of the yeses in the figures
+	leastUntrained  = 1000 // outcomes that a model has learned without a training
 	driftsGoodFor   = 3    // days
 	alertsPerInputs = 20
 )
@@ -88,6 +90,7 @@ var Rules = []Rule{
 	{RuleImpressions, Warning, leastUnshown, "offers that are shown and not first have an impression", "20 yeses of a week, and 2 % of all, were to such offers without an impression: they get the yeses and the first offer the silence"},
 	{RuleLate, Warning, leastLate, "yeses come within the reward window", "20 yeses of a week came after the reward window, and at least one for every five yeses in the figures"},
 	{RuleCalibration, Warning, offFactor, "about as many yeses come as the scores promise", "the yeses are half the sum of their scores or fewer, or have risen to twice that sum, in two periods in a row"},
+	{RuleUntrained, Warning, leastUntrained, "a model that learns from every outcome is trained once where successes are rare or an offer is weak", "it was never trained, has 1000 outcomes, and scores new values or a weak offer too high"},
 }
 
 func rule(name string) Rule {
@@ -209,6 +212,21 @@ func WithOnlyYeses(all []Alert, model string, positives, negatives float64, now 
 	return slices.Insert(all, 0, Alert{
 		ModelID: model, Rule: rule(RuleOneClass), Since: DateOf(now).Start(), Value: positives,
 		Message: fmt.Sprintf("it has learned from %.0f yeses and no refusal; set learningConfig.reward.silence to negative", positives),
+	})
+}
+
+// LevelUntrained is the level of the log from which never_trained opens. An older build
+// would store the alert without its severity and texts.
+const LevelUntrained = 14
+
+// WithUntrained adds never_trained to a model's alerts if it has learned from many outcomes. why says what it
+// scores too high; empty: nothing.
+func WithUntrained(all []Alert, model string, outcomes float64, why string, now decision.Time) []Alert {
+	if why == "" || outcomes < leastUntrained {
+		return all
+	}
+	return append(all, Alert{
+		ModelID: model, Rule: rule(RuleUntrained), Since: DateOf(now).Start(), Value: outcomes, Message: "it was never trained: " + why,
 	})
 }
 

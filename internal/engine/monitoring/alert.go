@@ -97,7 +97,7 @@ func (s *Monitoring) broken(mr *machine.Model, life *monitor.Life, now decision.
 	}
 	all := withOnlyYeses(life.Alerts(mr.ID, now), mr, now)
 	if spec := mr.Actor.Published().Spec; spec != nil && monitor.GivesProbabilities(spec) && s.Node.Level() >= monitor.LevelCalibration {
-		return life.WithCalibration(all, mr.ID, now)
+		return s.withUntrained(life.WithCalibration(all, mr.ID, now), mr, now)
 	}
 	return all
 }

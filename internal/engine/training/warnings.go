@@ -14,27 +14,38 @@ import (
 // too high: at this rate bayesian 4.7 times and online_learner 1.4 times (docs/learners.md).
 const rareRate = 0.1
 
-// warnings says where a trained model's configuration does not fit its data, and what to change.
-func warnings(spec *learn.Spec, m *learn.Metrics) []string {
+// RareSuccesses says what a model's config scores too high at a rate of successes, and which key
+// mends it. It is empty if the config fits.
+func RareSuccesses(spec *learn.Spec, rate float64) string {
 	var config struct {
 		Smoothing        string  `json:"smoothing"`
 		BiasLearningRate float64 `json:"biasLearningRate"`
 		Optimizer        string  `json:"optimizer"`
 		Normalize        *bool   `json:"normalize"`
 	}
-	_ = json.Unmarshal(spec.Config, &config) // the training has checked it
+	_ = json.Unmarshal(spec.Config, &config) // it was checked when it was set
+	ftrl := config.Optimizer == "ftrl" || config.Optimizer == "" && (config.Normalize == nil || *config.Normalize)
+	switch {
+	case rate <= 0 || rate >= rareRate:
+	case spec.Type == decision.Bayesian && config.Smoothing != "prior":
+		return fmt.Sprintf(`%.2g %% of the rows are successes, and a new or rare value of an attribute scores up to 50 %%; set config.smoothing to "prior"`, 100*rate)
+	case spec.Type == decision.OnlineLearner && ftrl && config.BiasLearningRate == 0:
+		return fmt.Sprintf("%.2g %% of the rows are successes, so new offers, and new or missing categories, score too high; set config.biasLearningRate to 0.5", 100*rate)
+	}
+	return ""
+}
+
+// warnings says where a trained model's configuration does not fit its data, and what to change.
+func warnings(spec *learn.Spec, m *learn.Metrics) []string {
 	rate := m.PositiveRate
 	if rate <= 0 || rate >= 1 {
 		return nil
 	}
-	ftrl := config.Optimizer == "ftrl" || config.Optimizer == "" && (config.Normalize == nil || *config.Normalize)
+	if rare := RareSuccesses(spec, rate); rare != "" {
+		return []string{rare + " and train again"}
+	}
 	constant := -rate*math.Log(rate) - (1-rate)*math.Log1p(-rate) // the log-loss of the rate as every score
-	switch {
-	case spec.Type == decision.Bayesian && rate < rareRate && config.Smoothing != "prior":
-		return []string{fmt.Sprintf(`%.2g %% of the rows are successes, and a new or rare value of an attribute scores up to 50 %%; set config.smoothing to "prior" and train again`, 100*rate)}
-	case spec.Type == decision.OnlineLearner && rate < rareRate && ftrl && config.BiasLearningRate == 0:
-		return []string{fmt.Sprintf("%.2g %% of the rows are successes, so new offers, and new or missing categories, score too high; set config.biasLearningRate to 0.5 and train again", 100*rate)}
-	case spec.Type == decision.GradientBoosted && m.Evaluation == learn.EvaluationHoldout && m.LogLoss > constant:
+	if spec.Type == decision.GradientBoosted && m.Evaluation == learn.EvaluationHoldout && m.LogLoss > constant {
 		return []string{fmt.Sprintf("the trees overfit, or the inputs say nothing: their held-out log-loss is %.4f, that of one score for all %.4f; "+
 			`try a smaller model, such as the config {"numTrees":50,"numLeaves":4,"minDataInLeaf":200}`, m.LogLoss, constant)}
 	}

@@ -18,7 +18,11 @@ type view struct {
 	crosses  *crosses
 	crossed  encode.Crosses
 	outcomes *atomic.Uint64
+	plain    bool
 }
+
+// Plain reports whether the model takes numbers as they are, and adds no categories or offers.
+func (v *view) Plain() bool { return v.plain }
 
 // Crosses returns what the cost of an outcome depends on: the pairs of fields that are crossed.
 func (v *view) Crosses() (traits, columns, pairs int) { return 0, 0, len(v.crossed.Pairs) }
@@ -59,7 +63,7 @@ func (l *learner) Publish() learn.View {
 	if l.view == nil || l.grown {
 		l.grown = false
 		l.bytes = l.measure()
-		l.view = &view{bias: l.bias, fields: slices.Clone(l.fields), crosses: l.crosses, crossed: l.cfg.crosses, outcomes: &l.outcomes}
+		l.view = &view{bias: l.bias, fields: slices.Clone(l.fields), crosses: l.crosses, crossed: l.cfg.crosses, outcomes: &l.outcomes, plain: !l.normalize}
 		for i := range l.fields {
 			l.fields[i].shared = true
 			l.view.offers |= l.fields[i].offer

@@ -4,6 +4,17 @@ import (
 	"time"
 )
 
+// LostDecisions are the pending decisions of one node that did not move with their tenant.
+type LostDecisions struct {
+	NodeID string `json:"nodeId,omitempty"` // in the old cluster; empty: it was removed
+	OpenAt Time   `json:"openAt"`           // those that were open then, or made later
+}
+
+// MoveLosses is what a cluster has learned that a tenant comes without.
+type MoveLosses struct {
+	LostDecisions []LostDecisions `json:"lostDecisions"`
+}
+
 // Tenant is one customer of the engine.
 type Tenant struct {
 	ID        string `json:"id"`
@@ -17,6 +28,8 @@ type Tenant struct {
 	// until when it waits to be moved on.
 	Place string `json:"place,omitempty"`
 	Until Time   `json:"until,omitempty"`
+	// WaitsSince is when its writes began to wait, in the cluster that it leaves.
+	WaitsSince Time `json:"waitsSince,omitempty"`
 	// Attempt names the last attempt to move it.
 	Attempt string `json:"attempt,omitempty"`
 	// MemoryBytes estimates its memory with its sandboxes; only the list of tenants has it.

@@ -66,6 +66,7 @@ var bodies = []struct {
 	{"Made", Made{}},
 	{"Sandbox", Sandbox{}},
 	{"TenantInfo", Tenant{}},
+	{"MoveLosses", MoveLosses{}},
 	{"AuditLog", AuditPage{}},
 	{"AuditVerification", AuditVerification{}},
 	{"ClusterStatus", ClusterStatus{}},

@@ -38,6 +38,19 @@ const (
 // Copy sends a tenant, or a part of it, to another cluster. after leaves out interactions up to a
 // position, which an earlier call returned. The options are for the other cluster.
 func (c *Tenants) Copy(ctx context.Context, id, of string, after uint64, to *Tenants, opts ...Option) (position uint64, err error) {
+	return c.copy(ctx, id, of, after, to, opts, nil)
+}
+
+// HandOver is Copy of the decisions. It returns those that were lost during the move, unless the
+// other cluster knew of them.
+func (c *Tenants) HandOver(ctx context.Context, id string, to *Tenants, opts ...Option) ([]api.LostDecisions, error) {
+	var losses api.MoveLosses
+	_, err := c.copy(ctx, id, CopyDecisions, 0, to, opts, &losses)
+	return losses.LostDecisions, err
+}
+
+// copy reads into out what the other cluster answers to the pieces.
+func (c *Tenants) copy(ctx context.Context, id, of string, after uint64, to *Tenants, opts []Option, out any) (position uint64, err error) {
 	r, w := io.Pipe()
 	go func() {
 		query := url.Values{"of": {of}, "after": {strconv.FormatUint(after, 10)}}
@@ -62,7 +75,7 @@ func (c *Tenants) Copy(ctx context.Context, id, of string, after uint64, to *Ten
 			into = CopyAll
 			position, _ = binary.Uvarint(piece)
 		}
-		if err := to.do(ctx, call{method: http.MethodPost, path: pathTo(tenantsPath, id, "import"), query: url.Values{"of": {into}}, body: piece}, opts, nil); err != nil {
+		if err := to.do(ctx, call{method: http.MethodPost, path: pathTo(tenantsPath, id, "import"), query: url.Values{"of": {into}}, body: piece}, opts, out); err != nil {
 			return 0, err
 		}
 	}

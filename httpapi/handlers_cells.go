@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/cells"
@@ -110,8 +111,9 @@ func (s *Server) importTenant(rq *request) error {
 		return err
 	}
 	if of == movesDecisions {
-		if err := s.engine.Cells.TakeDecisions(rq.ctx, rq.param(), rq.body); err != nil {
-			return err
+		lost, err := s.engine.Cells.TakeDecisions(rq.ctx, rq.param(), rq.body)
+		if err != nil || len(lost) > 0 {
+			return rq.answer(api.MoveLosses{LostDecisions: lost}, err)
 		}
 		return rq.replyEmpty()
 	}

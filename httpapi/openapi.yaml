@@ -2903,7 +2903,8 @@ paths:
       summary: Read a tenant that moves, in pieces
       description: |
         Each piece comes after its length, 4 bytes, big endian; a length of 0 is the end. Send each as it is to the `import` of the other
-        cluster, with the same `of`. All but decisions begin with the position that `after` takes, a varint.
+        cluster, with the same `of`. All but decisions begin with the position that `after` takes, a varint. The last piece of decisions says
+        which nodes lost theirs or did not answer, if any.
       parameters:
         - {$ref: "#/components/parameters/TenantID"}
         - {name: of, in: query, description: "everything, only interactions, or the decisions that wait for outcomes", schema: {type: string, enum: [all, interactions, decisions], default: all}}
@@ -2952,6 +2953,14 @@ paths:
           application/octet-stream:
             schema: {type: string, format: binary}
       responses:
+        "200":
+          description: taken; the piece says that decisions were lost during the move, and that was not known here
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/MoveLosses"}
+              example: {lostDecisions: [{nodeId: n2, openAt: "2026-12-24T08:00:00.000Z"}]}
         "204":
           description: taken
           headers:
@@ -6674,8 +6683,23 @@ components:
         madeBy: {type: string, description: "of a sandbox: the id of the API key that made it"}
         place: {type: string, enum: [copying, leaving, left, arriving, entering], description: "of a tenant that moves to another cluster, or from one"}
         until: {type: string, format: date-time, description: "when it is at home again unless somebody moves it on"}
+        waitsSince: {type: string, format: date-time, description: "of a tenant that is `leaving` or has `left`: when its writes began to wait"}
         attempt: {type: string, description: the last attempt to move it}
         memoryBytes: {type: integer, format: int64, description: "in the list of tenants: an estimate of its memory with its sandboxes, on the node that answers; left out for 0"}
+    MoveLosses:
+      type: object
+      required: [lostDecisions]
+      properties:
+        lostDecisions:
+          type: array
+          description: the nodes of the old cluster whose pending decisions did not move with the tenant
+          items: {$ref: "#/components/schemas/LostDecisions"}
+    LostDecisions:
+      type: object
+      required: [openAt]
+      properties:
+        nodeId: {type: string, description: left out for a node that was removed}
+        openAt: {type: string, format: date-time, description: "the node's decisions that were open at this time, or made later, are lost"}
     TenantMove:
       type: object
       required: [place]

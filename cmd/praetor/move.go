@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os/exec"
 	"strings"
 
+	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/moving"
 )
 
@@ -51,6 +53,7 @@ func (c *tenantsMove) Run(ctx context.Context, env *environment) error {
 		return printDone(env, c.JSON, "stays", "tenant", c.ID)
 	}
 	waited, err := m.Run(ctx)
+	warnOfLosses(env, m.Lost)
 	if err != nil {
 		return fmt.Errorf("%w\nrun the command again, or with --undo; if the proxy was switched, switch it back before --undo", err)
 	}
@@ -58,6 +61,16 @@ func (c *tenantsMove) Run(ctx context.Context, env *environment) error {
 		fmt.Fprintf(env.out, "its writes waited %.1f s\n", waited.Seconds())
 	}
 	return printDone(env, c.JSON, "moved", "tenant", c.ID)
+}
+
+// warnOfLosses says which decisions did not move.
+func warnOfLosses(env *environment, lost []api.LostDecisions) {
+	for _, l := range lost {
+		fmt.Fprintf(env.err, "warning: node %s of the old cluster crashed or did not answer: its decisions that waited for outcomes at %s or later did not move\n", cmp.Or(l.NodeID, "(removed)"), l.OpenAt)
+	}
+	if len(lost) > 0 {
+		fmt.Fprintln(env.err, "their outcomes are not joined; where models learn from silence, trainings leave them out, and the tenant's experiments leave out all decisions that were open")
+	}
 }
 
 // switched runs the command that switches the proxy.

@@ -103,7 +103,7 @@ var may = map[string][]string{
 	// which puts them together.
 	"internal/engine/core":       {"cluster", "internal/catalogue", "internal/command", "internal/decision", "internal/labels", "internal/learn", "internal/learn/types", "internal/machine", "internal/part", "internal/part/loss", "internal/trace", "internal/vault"},
 	"internal/engine/access":     {"internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/machine", "internal/modelconfig"},
-	"internal/engine/cells":      {"internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/machine", "internal/pending", "internal/state", "internal/wire"},
+	"internal/engine/cells":      {"internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/machine", "internal/part/loss", "internal/pending", "internal/state", "internal/wire"},
 	"internal/engine/jobs":       {"internal/catalogue", "internal/decision", "internal/engine/core", "internal/idempotency", "internal/learn"},
 	"internal/engine/lakes":      {"internal/catalogue", "internal/command", "internal/decision", "internal/decisionlog", "internal/engine/core", "internal/lakefile", "internal/objectstore", "internal/part", "internal/part/lake"},
 	"internal/engine/warehouses": {"internal/attribution", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/machine", "internal/optimization", "internal/warehouse", "internal/warehouse/"},

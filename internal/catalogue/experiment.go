@@ -696,8 +696,12 @@ func (c *Catalogue) dropInactive(t *tenant, at decision.Time) {
 // Experiments leave out all decisions that were open, as after a pause. Their early successes
 // alone would favour the variant whose customers answer sooner.
 // With an id it concerns that experiment alone, unless it has begun to count since through.
-func (c *Catalogue) LoseSilence(through, at decision.Time, id string) {
+// With a tenant's id it concerns that tenant alone.
+func (c *Catalogue) LoseSilence(through, at decision.Time, tenantID, id string) {
 	for _, t := range c.tenants {
+		if tenantID != "" && t.ID != tenantID {
+			continue
+		}
 		for _, x := range t.active {
 			if id != "" && (x.ID != id || x.from > through) {
 				continue

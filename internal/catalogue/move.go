@@ -30,6 +30,20 @@ type Move struct {
 	// Attempt names the last attempt to move the tenant. Steps of any other are refused. It stays
 	// when the tenant is Home: it proves to the old cluster that its copy is not the last one.
 	Attempt string `json:"attempt,omitempty" since:"8"`
+	// WaitsSince is when the writes began to wait of a tenant that is Leaving or has Left.
+	WaitsSince decision.Time `json:"waitsSince,omitempty" since:"14"`
+}
+
+// levelWaitsSince is the level of the log from which a move has that time.
+const levelWaitsSince = 14
+
+// Step returns the move after a step at a time, without a lease.
+func (m *Move) Step(to Place, attempt string, at decision.Time, level uint8) Move {
+	next := Move{Place: to, Attempt: attempt}
+	if level >= levelWaitsSince && (to == Leaving || to == Left) {
+		next.WaitsSince = cmp.Or(m.WaitsSince, at)
+	}
+	return next
 }
 
 // At returns the place at a time.

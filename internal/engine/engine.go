@@ -131,7 +131,7 @@ func assemble(config *Config, l *localState, on *core.Core, worker *mlclient.Cli
 	e.Outcomes = outcomes.New(on, e.Registry, e.Experiments, l.pending, l.progress, l.decisions)
 	e.Warehouses = warehouses.New(on, config.Warehouse, dialer)
 	e.Optimizations = optimizations.New(on, e.Jobs, e.Warehouses)
-	e.Cells = cells.New(on, l.pending, config.Cluster.DataDir, config.MaxDrop)
+	e.Cells = cells.New(on, l.pending, l.progress, e.Outcomes.LastSeen, config.Cluster.DataDir, config.MaxDrop)
 	e.tasks = e.periodicTasks()
 	return e
 }

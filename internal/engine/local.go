@@ -100,8 +100,8 @@ func (l *localState) answer(_ context.Context, question []byte) ([]byte, error) 
 		switch question[0] {
 		case outcomes.AskDecisions:
 			return l.pending.Answer(string(question[1:]))
-		case cells.AskMoving, cells.AskTake:
-			return cells.Answer(l.pending, question)
+		case cells.AskMoving, cells.AskTake, cells.AskLost:
+			return cells.Answer(l.pending, l.progress, question)
 		}
 	}
 	return l.jobs.Answer(question)

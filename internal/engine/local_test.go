@@ -14,5 +14,6 @@ func FuzzQuestions(f *testing.F) {
 	}
 	f.Add([]byte{cells.AskMoving, 255, 2, 't', '1'})
 	f.Add([]byte{cells.AskTake, 1, 2, 't', '1'})
+	f.Add([]byte{cells.AskLost})
 	f.Fuzz(func(t *testing.T, question []byte) { _, _ = n.local.answer(t.Context(), question) })
 }

@@ -65,7 +65,7 @@ func applyMoveTenant(m *Machine, ctx *entryContext, _ string, c command.MoveTena
 	if c.To == catalogue.Entering {
 		return m.adopt(ctx, t, c.MaxDrop)
 	}
-	move := catalogue.Move{Place: c.To, Attempt: c.Attempt}
+	move := t.Step(c.To, c.Attempt, ctx.at, m.Catalogue.Settings().Level)
 	if c.Lease > 0 {
 		move.Until = ctx.steady + c.Lease
 	}

@@ -85,8 +85,8 @@ func (e *entry) Events(tenant string) event.View { return e.m.Events.View(tenant
 
 func (e *entry) Emit(tenant string, d event.Draft) { e.m.emit(e.ctx, tenant, []event.Draft{d}) }
 
-func (e *entry) LoseSilence(through decision.Time, experimentID string) {
-	e.m.Catalogue.LoseSilence(through, e.ctx.at, experimentID)
+func (e *entry) LoseSilence(through decision.Time, tenantID, experimentID string) {
+	e.m.Catalogue.LoseSilence(through, e.ctx.at, tenantID, experimentID)
 }
 
 func (e *entry) Record(tenant, action string, about *part.Entity, id string, do func() bool) bool {

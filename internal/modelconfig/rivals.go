@@ -71,7 +71,7 @@ func ChangeWindow(c *catalogue.Catalogue, modelID string, was, is, at decision.T
 	}
 	c.EachActive(func(x catalogue.ActiveExperiment) {
 		if x.Uses(modelID) {
-			c.LoseSilence(at, at, x.ID)
+			c.LoseSilence(at, at, "", x.ID)
 		}
 	})
 }

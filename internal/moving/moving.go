@@ -38,6 +38,8 @@ type Move struct {
 	From, To *client.Client // with the operators' keys
 	// Switch has the proxy send the tenant's requests to the other cluster.
 	Switch func(ctx context.Context) error
+	// Lost are the decisions that Run could not move. It has them after an error too.
+	Lost []api.LostDecisions
 
 	began time.Time // of the time without writes
 }
@@ -233,9 +235,10 @@ func (m *Move) finish(ctx context.Context, attempt client.Option) error {
 		return err
 	}
 	// Also those of the scores that were answered here in the meantime.
-	if _, err := m.From.Tenants.Copy(ctx, m.TenantID, client.CopyDecisions, 0, m.To.Tenants); err != nil {
+	lost, err := m.From.Tenants.HandOver(ctx, m.TenantID, m.To.Tenants)
+	if m.Lost = append(m.Lost, lost...); err != nil {
 		return err
 	}
-	_, err := m.To.Tenants.Move(ctx, m.TenantID, home, 0, attempt)
+	_, err = m.To.Tenants.Move(ctx, m.TenantID, home, 0, attempt)
 	return err
 }

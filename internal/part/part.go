@@ -137,8 +137,8 @@ type Machine interface {
 	// entity, and reports the same. It is for changes that Audited cannot declare.
 	Record(tenantID, action string, e *Entity, id string, do func() (changed bool)) bool
 	// LoseSilence has experiments leave out the decisions that were open at a time, or made since.
-	// With an experiment's id it is that one alone.
-	LoseSilence(through decision.Time, experimentID string)
+	// With the id of a tenant or of an experiment it concerns that one alone.
+	LoseSilence(through decision.Time, tenantID, experimentID string)
 }
 
 // Nothing is the answer of a command whose success says it all.

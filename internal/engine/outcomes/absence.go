@@ -1,6 +1,7 @@
 package outcomes
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -48,6 +49,7 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 	s := a.outcomes
 	if !s.Machine.Directory.SilentFamilies().Any() {
 		clear(a.nodes)
+		s.seen.Store(nil)
 		return
 	}
 	if s.Node.Serving() != nil { // it may still apply removals of long ago
@@ -70,7 +72,7 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 	s, present := a.outcomes, map[member]bool{}
 	question := pending.AppendQuestions([]byte{AskDecisions}, 0, "", nil)
-	status := s.Node.Status()
+	status, seen := s.Node.Status(), map[string]decision.Time{}
 	for _, m := range status.Members {
 		data := status.Marks[m.ID].Data
 		if m.ID == s.NodeID || !data.Known() {
@@ -83,8 +85,19 @@ func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 		} else if a.nodes[node] == nil {
 			a.nodes[node] = &presence{seen: now}
 		}
+		seen[m.ID] = a.nodes[node].seen
 	}
+	s.seen.Store(&seen)
 	return present
+}
+
+// LastSeen returns when another member last answered, or when it was first asked if it never did.
+// It returns now if nobody asks: no model learns from silence.
+func (s *Outcomes) LastSeen(node string, now decision.Time) decision.Time {
+	if seen := s.seen.Load(); seen != nil {
+		return cmp.Or((*seen)[node], now)
+	}
+	return now
 }
 
 // reported reports whether the log has a loss of a node from after it was seen.

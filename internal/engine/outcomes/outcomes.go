@@ -5,6 +5,7 @@ package outcomes
 import (
 	"sync/atomic"
 
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/experiments"
@@ -25,6 +26,7 @@ type Outcomes struct {
 	decisions   *decisionlog.Log
 	marks       marks
 	start       start
+	seen        atomic.Pointer[map[string]decision.Time] // see LastSeen
 }
 
 // New returns what records outcomes on a node.

@@ -19,6 +19,9 @@ const KindReport command.Kind = 83
 // Level is that of the builds that know losses.
 const Level = 7
 
+// LevelMoved is the level of a report that names a tenant.
+const LevelMoved = 14
+
 // maxLosses bounds the list; the oldest make room.
 const maxLosses = 1000
 
@@ -102,13 +105,13 @@ func (s *List) Name() string { return "losses" }
 func (s *List) Commands() []part.Command {
 	report := func(e *part.Entry, l Loss) (part.Nothing, error) {
 		if !slices.Contains(s.all, l) {
-			e.Machine.LoseSilence(l.Through, "")
+			e.Machine.LoseSilence(l.Through, l.TenantID, "")
 		}
 		s.add(l)
 		return part.Nothing{}, nil
 	}
 	absent := func(e *part.Entry, a Absence) (part.Nothing, error) {
-		e.Machine.LoseSilence(a.Since, a.ExperimentID)
+		e.Machine.LoseSilence(a.Since, "", a.ExperimentID)
 		return part.Nothing{}, nil
 	}
 	silent := part.Silent("says what happened to a node")

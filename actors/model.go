@@ -246,8 +246,8 @@ func (a *modelActor) bound(bounded bool) {
 	}
 }
 
-// wasOpen reports whether an outcome's decision was open when a training ended. The training left
-// out such decisions with what was known of them, the successes. What comes later is mostly
+// wasOpen reports whether an outcome's decision was open when a training ended. The training took
+// such a decision with its silence, or left it out with its success. What comes later is mostly
 // silence, and would make the model expect too little. anyWindow allows for decisions with a longer
 // window than the model's own.
 func (a *modelActor) wasOpen(o *decision.Outcome, trainedAt int64, anyWindow bool) bool {

@@ -129,7 +129,7 @@ var may = map[string][]string{
 	"internal/engine/outcomes": {
 		"internal/part/loss",
 		"internal/admission", "internal/catalogue", "internal/command", "internal/decision", "internal/decisionlog", "internal/engine/core", "internal/engine/experiments", "internal/engine/registry",
-		"internal/history", "internal/machine", "internal/pending", "internal/wire",
+		"internal/history", "internal/learn", "internal/machine", "internal/pending", "internal/wire",
 	},
 	"internal/engine/optimizations": {
 		"cluster", "internal/attribution", "internal/command", "internal/decision", "internal/engine/core", "internal/engine/jobs", "internal/engine/warehouses", "internal/catalogue", "internal/factorial",

@@ -123,6 +123,9 @@ const LevelUndo = 13
 // LevelLiveKeys is the level from which a command is refused if the API key that sent it has ended.
 const LevelLiveKeys = 13
 
+// LevelOpenSilence is the level of the builds that send their silent decisions to a training.
+const LevelOpenSilence = 14
+
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
 const LevelMoves = 14

@@ -102,6 +102,8 @@ func (l *localState) answer(_ context.Context, question []byte) ([]byte, error) 
 			return l.pending.Answer(string(question[1:]))
 		case cells.AskMoving, cells.AskTake, cells.AskLost:
 			return cells.Answer(l.pending, l.progress, question)
+		case outcomes.AskSilent:
+			return outcomes.AnswerSilent(l.pending, l.progress, question)
 		}
 	}
 	return l.jobs.Answer(question)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/engine/cells"
+	"github.com/praetor-engine/praetor/internal/engine/outcomes"
 )
 
 // No question of another node ends this one.
@@ -15,5 +16,6 @@ func FuzzQuestions(f *testing.F) {
 	f.Add([]byte{cells.AskMoving, 255, 2, 't', '1'})
 	f.Add([]byte{cells.AskTake, 1, 2, 't', '1'})
 	f.Add([]byte{cells.AskLost})
+	f.Add([]byte{outcomes.AskSilent, 1, 2, 't', '1', 255, 255, 1, 'f'})
 	f.Fuzz(func(t *testing.T, question []byte) { _, _ = n.local.answer(t.Context(), question) })
 }

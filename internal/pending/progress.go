@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"sync"
+	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 )
@@ -22,6 +23,7 @@ type Progress struct {
 	through, started decision.Time
 	lost             bool
 	resumed          bool // the node stopped before, and saved its decisions
+	reported         atomic.Bool
 }
 
 const progressSize = 9
@@ -34,8 +36,13 @@ func OpenProgress(path string, now decision.Time, loaded bool) (*Progress, error
 		p.through, p.lost = decision.Time(binary.LittleEndian.Uint64(b)), b[8] != 1 || !loaded
 		p.resumed = !p.lost
 	}
+	p.reported.Store(!p.lost && !p.resumed)
 	return p, p.write(0, os.O_SYNC)
 }
+
+// Reported reports whether the log has every loss of the node's decisions. After a restart that
+// is certain only from the first Advance on.
+func (p *Progress) Reported() bool { return p.reported.Load() }
 
 // Resumed reports whether the node started with the decisions that it had when it stopped.
 func (p *Progress) Resumed() bool { return p.resumed }
@@ -63,6 +70,7 @@ func (p *Progress) Advance(through decision.Time) error {
 		return nil
 	}
 	p.through = through
+	p.reported.Store(true)
 	return p.write(0, 0)
 }
 

@@ -24,7 +24,7 @@ type Source struct {
 	After    uint64
 	Through  uint64
 	// At is when the training began. Where silence is a negative it learns the decisions
-	// whose reward window is over: of the others the successes alone are known. 0: of all.
+	// whose reward window is over: of the others the successes alone are known. 0: of all. See also TakeOpen.
 	At decision.Time
 	// Outcomes gives others than the history; nil: the history's.
 	Outcomes func(ctx context.Context, f func(*decision.Outcome) error) error
@@ -32,6 +32,8 @@ type Source struct {
 	ByCustomer bool
 	// AnyOrder saves the work of ordering the examples by time.
 	AnyOrder bool
+
+	open *open
 
 	unjoined, ignoredSilence atomic.Int64
 	answers                  atomic.Int64 // labels of remembered decisions
@@ -53,6 +55,9 @@ func (s *Source) Describe(m *learn.Metrics) {
 		m.Warnings = append(m.Warnings, fmt.Sprintf("the history has more successes in a row than chance explains, as after a file of clicks: %d rows up to there were learned in a random order, "+
 			"so the model does not follow drift within them; send such outcomes with their decisionId, or with the timestamp of the offer", n))
 	}
+	if s.open != nil && s.open.warning != "" {
+		m.Warnings = append(m.Warnings, s.open.warning)
+	}
 	m.Warnings = append(m.Warnings, s.offerName.Load().warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.dropped.Load().Warnings()...)
 	m.Warnings = append(m.Warnings, s.ties.Load().Warnings()...)
@@ -72,7 +77,7 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	var ex learn.Example
 	var scratch decision.Row
 	window := s.windows()
-	incomplete := s.incomplete(window)
+	isOpen, isLost := s.incomplete(window)
 	scan := func(f func(*decision.Outcome) error) error {
 		var unjoined, ignoredSilence, answers int64
 		defer func() {
@@ -84,7 +89,7 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 			if s.Spec.Misses(s.ModelID, o) {
 				unjoined++
 			}
-			if !s.Spec.Admits(s.ModelID, o) || incomplete(o) {
+			if !s.Spec.Admits(s.ModelID, o) || isLost(o) || isOpen(o) && !s.open.takes(o) {
 				return nil
 			}
 			if o.Type == decision.NoResponse && !s.Spec.Labelled(o) {
@@ -98,7 +103,10 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 			pasts.Correct(o)
 			return f(o)
 		}
-		return s.each(ctx, admitted)
+		if err := s.each(ctx, admitted); err != nil {
+			return err
+		}
+		return s.open.eachSilent(s.Through, isOpen, admitted)
 	}
 	var name offerName
 	defer s.offerName.Store(&name)
@@ -154,20 +162,21 @@ func (s *Source) Pasts(ctx context.Context) (*learn.Pasts, error) {
 	return found, err
 }
 
-// incomplete returns whether an outcome's decision is still open, or was open when its node crashed.
+// incomplete returns whether an outcome's decision is still open, and whether it was open when its node crashed.
 // Of such decisions the history has the answers and not the silence.
-func (s *Source) incomplete(windowOf func(*decision.Outcome) decision.Time) func(*decision.Outcome) bool {
+func (s *Source) incomplete(windowOf func(*decision.Outcome) decision.Time) (isOpen, isLost func(*decision.Outcome) bool) {
 	losses := machine.Part[*loss.List](&s.Machine.Directory).Of(s.TenantID)
-	return func(o *decision.Outcome) bool {
-		if !s.Spec.Reward.Silence || !o.Joined {
+	isOpen = func(o *decision.Outcome) bool {
+		if !s.Spec.Reward.Silence || s.At == 0 {
 			return false
 		}
-		window := windowOf(o)
-		if at, ok := o.DecidedAt(); ok && s.At != 0 && at+window > s.At {
-			return true
-		}
-		return len(losses) > 0 && loss.Has(losses, o, window)
+		at, ok := o.DecidedAt()
+		return ok && at+windowOf(o) > s.At
 	}
+	isLost = func(o *decision.Outcome) bool {
+		return len(losses) > 0 && s.Spec.Reward.Silence && o.Joined && loss.Has(losses, o, windowOf(o))
+	}
+	return isOpen, isLost
 }
 
 // impressionTypes returns which outcome types of the tenant are impressions.

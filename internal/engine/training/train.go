@@ -14,6 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/jobs"
 	"github.com/praetor-engine/praetor/internal/engine/lakes"
 	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/learn/types"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/modelconfig"
 	"github.com/praetor-engine/praetor/internal/trace"
@@ -133,6 +134,10 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		}
 		src.Outcomes, through = from.Each, from.Through
 		data = lakeSource{src, from}
+	} else if types.CountsProvisionally(&spec) {
+		if err := src.TakeOpen(ctx, s.silence); err != nil {
+			return err
+		}
 	}
 	if src.ByCustomer, err = learn.HoldsOutCustomers(ctx, &spec, src); err != nil {
 		return err

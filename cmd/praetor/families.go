@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/client"
@@ -95,5 +96,22 @@ func (c *modelsPromote) Run(ctx limited, env *environment, engine *client.Client
 	for _, b := range s.Breaches {
 		fmt.Fprintf(env.out, "the rollback guard was bypassed: %s is %v, over %v\n", b.Signal, b.Value, b.Threshold)
 	}
+	if c.To == "champion" && s.DemotedChampionID == "" {
+		hintAtOtherFamily(ctx, env.out, engine, m)
+	}
 	return nil
+}
+
+// hintAtOtherFamily is for a new champion that an experiment compared in another family, which the application asks.
+func hintAtOtherFamily(ctx limited, w io.Writer, engine *client.Client, m *api.Model) {
+	for x, err := range engine.Experiments.All(ctx) {
+		if err != nil {
+			return // the promotion is done, and the key may not read experiments
+		}
+		if x.Family != m.Family && x.StartedAt != 0 && slices.ContainsFunc(x.Challengers, func(c api.Challenger) bool { return c.ModelID == m.ID }) {
+			fmt.Fprintf(w, "\nRequests to the family %s do not get %s as their champion, although the experiment %s compared it there. To change that:\n", x.Family, m.Key, x.Key)
+			fmt.Fprintf(w, "  praetor models promote %s --to challenger\n  PUT /api/v1/algorithm-models/%[1]s {\"family\":%[2]q}\n  praetor models promote %[1]s\n", m.ID, x.Family)
+			return
+		}
+	}
 }

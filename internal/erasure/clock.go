@@ -13,8 +13,8 @@ const (
 	rounding = 2
 )
 
-// Clock translates the time of an erasure, which is the log's, to the node's wall clock, which
-// dates decisions. In doubt it gives a later time. The zero value knows no entry yet. One
+// Clock translates the time of an erasure, which is the log's, to the clock that dates the node's
+// decisions, here called wall. In doubt it gives a later time. The zero value knows no entry yet. One
 // goroutine uses it.
 type Clock struct {
 	wall, monotonic decision.Time // at the last Tick
@@ -49,6 +49,9 @@ func (c *Clock) Bound(at decision.Time) decision.Time {
 	bound := c.wall
 	if c.measured != 0 {
 		bound = min(bound, at+max(c.maxAhead(), 0)+margin)
+	}
+	if c.wall+margin < at { // the clock is wrong, and earlier decisions may have the right time
+		bound = at + margin
 	}
 	return max(bound, c.highest)
 }

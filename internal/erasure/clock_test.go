@@ -12,7 +12,8 @@ func TestBound(t *testing.T) {
 	for name, x := range map[string]struct{ ahead, set, logBehind, steps, late, want decision.Time }{
 		"at once":               {late: 5, want: 5},
 		"clock ahead":           {ahead: hour, want: hour},
-		"clock behind":          {ahead: -hour, want: -hour},
+		"clock behind":          {ahead: -hour, want: margin},
+		"clock a little behind": {ahead: -5000, want: -5000},
 		"clock set forward":     {set: hour, want: hour},
 		"clock set back":        {ahead: hour, set: -hour, want: hour},
 		"log behind":            {logBehind: 59_000},

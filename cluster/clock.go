@@ -128,6 +128,13 @@ func (n *Node) compareClocks(ctx context.Context) {
 	}
 	n.clock.skew.Store(own - at)
 	wrong := voters > 1 && logtime.Apart(own, at)
+	if n.cfg.TimeAgreed != nil {
+		right := own
+		if wrong {
+			right = at
+		}
+		n.cfg.TimeAgreed(right + n.clock.monotonic())
+	}
 	n.clock.outvoted.Store(wrong)
 	switch before := n.clock.wrong.Swap(wrong); {
 	case wrong && !before:

@@ -143,6 +143,9 @@ type Config struct {
 	// Clock is the machine's wall clock; nil: time.Now. Log time does not depend on
 	// it alone, see DESIGN.md.
 	Clock func() time.Time
+	// TimeAgreed is called with the present time in Unix milliseconds whenever a majority of the
+	// clocks agrees: that of this node's clock, unless it is wrong. It may be nil, and must be quick.
+	TimeAgreed func(now int64)
 	// stepAfter replaces defaultStepAfter in tests; zero: it does not.
 	stepAfter time.Duration
 

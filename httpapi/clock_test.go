@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine"
 )
 
@@ -53,7 +54,7 @@ func startAPIAhead(t *testing.T, ahead time.Duration) *realServer {
 	return a
 }
 
-func TestAWrongClockDatesNoOutcome(t *testing.T) {
+func TestAWrongClockDatesNoOutcomeAndNoDecision(t *testing.T) {
 	t.Parallel()
 	const ahead = 40 * 24 * time.Hour
 	a := startAPIAhead(t, ahead)
@@ -62,6 +63,12 @@ func TestAWrongClockDatesNoOutcome(t *testing.T) {
 	a.must(201, post, "/api/v1/respond", a.service, `{"customerId":"c","offerId":"o","outcome":"accept"}`).into(t, &got)
 	if time.Since(got.Timestamp).Abs() > ahead/2 {
 		t.Errorf("got an outcome of %v, want the time of most nodes, %v", got.Timestamp, time.Now())
+	}
+	var ranked struct{ DecisionID string }
+	model := a.create(fmt.Sprintf(scorecardBody, "champion"))
+	a.must(200, post, "/api/v1/algorithm-models/"+model+"/score-offer-set", a.service, `{"customerId":"c","offers":[{"id":"o"}]}`).into(t, &ranked)
+	if id, _ := decision.ParseDecisionID(ranked.DecisionID); time.Since(time.Unix(int64(id.Seconds), 0)).Abs() > ahead/2 {
+		t.Errorf("got a decision of %v, want the time of most nodes, %v", time.Unix(int64(id.Seconds), 0), time.Now())
 	}
 	tomorrow := time.Now().Add(24 * time.Hour).UTC().Format(time.RFC3339)
 	a.must(201, post, "/api/v1/api-keys", a.admin, fmt.Sprintf(`{"name":"k","role":"viewer","expiresAt":%q}`, tomorrow))

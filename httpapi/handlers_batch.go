@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine"
 	"github.com/praetor-engine/praetor/internal/jsontext"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
@@ -84,7 +85,7 @@ func (rq *request) batchRows(batch *scoring.Batch, refusal error) (count int, _ 
 	if !rq.enterArray() {
 		return 0, refusal
 	}
-	now := rq.server.now()
+	now := rq.server.decisionTime()
 	for rq.nextItem(maxBatchRows) {
 		rq.batchRow()
 		if refusal == nil && count > 0 {
@@ -135,7 +136,7 @@ func (rq *request) batchRow() {
 }
 
 // appendBatchScore scores the row in the score memory, at a time, and appends its result.
-func (rq *request) appendBatchScore(dst []byte, batch *scoring.Batch, index int, at time.Time) []byte {
+func (rq *request) appendBatchScore(dst []byte, batch *scoring.Batch, index int, at engine.Moment) []byte {
 	req, a := &rq.score.request, &rq.score.answer
 	rq.server.ask(rq, at)
 	batch.Score(rq.ctx, req, a)
@@ -231,7 +232,7 @@ func (b *batchStream) line() {
 		b.fail(err)
 		return
 	}
-	b.out = append(rq.appendBatchScore(b.out, &b.batch, b.index, rq.server.now()), '\n')
+	b.out = append(rq.appendBatchScore(b.out, &b.batch, b.index, rq.server.decisionTime()), '\n')
 	b.index++
 }
 

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
@@ -38,7 +38,7 @@ func (s *Server) score(rq *request) (err error) {
 	if err := rq.scoreBody(); err != nil {
 		return err
 	}
-	s.ask(rq, s.now())
+	s.ask(rq, s.decisionTime())
 	if err := s.engine.Score(rq.ctx, req, answer); err != nil {
 		return err
 	}
@@ -47,9 +47,9 @@ func (s *Server) score(rq *request) (err error) {
 }
 
 // ask fills in what a request for scores does not have from its body.
-func (s *Server) ask(rq *request, at time.Time) {
+func (s *Server) ask(rq *request, at engine.Moment) {
 	req := &rq.score.request
-	req.Tenant, req.RequestID, req.At, req.Rand = rq.tenant(), rq.id, decision.TimeOf(at), rq.rng
+	req.Tenant, req.RequestID, req.At, req.Steps, req.Rand = rq.tenant(), rq.id, at.At, at.Steps, rq.rng
 	req.KeyID = rq.principal.ID()
 }
 
@@ -141,7 +141,7 @@ func (s *Server) rank(rq *request) (err error) {
 const fewExplained = 20
 
 func (s *Server) answerRanking(rq *request) error {
-	s.ask(rq, s.now())
+	s.ask(rq, s.decisionTime())
 	if rq.idempotencyKey != "" {
 		rq.makeRepeatable()
 	}

@@ -174,7 +174,7 @@ func (s *Server) evaluateFamily(rq *request, family string) error {
 	}
 	req, a := &rq.score.request, &rq.score.answer
 	req.Family = family
-	s.ask(rq, s.now())
+	s.ask(rq, s.decisionTime())
 	var offer string
 	var propensity float64
 	if len(req.Offers) > 0 {

@@ -87,7 +87,7 @@ func TestAScoreReadsTheClockOnce(t *testing.T) {
 	id := a.create(fmt.Sprintf(scorecardBody, "champion"))
 	a.experiment(fmt.Sprintf(`{"key":"x","name":"x","status":"active","championModelId":%q,"trafficSplit":{"championPct":100}}`, id))
 	reads := 0
-	a.now = func() time.Time { reads++; return time.Now() }
+	a.decisionTime = func() engine.Moment { reads++; return a.engine.DecisionTime() }
 	rq := a.requests.New().(*request)
 	rq.server, rq.route, rq.principal = a.Server, &route{}, core.Principal{TenantID: "acme"}
 	rq.about = "Card"

@@ -60,6 +60,7 @@ type Server struct {
 	certificates *certificate.Source // nil: none
 	limiters     map[Class]*limiter
 	now          func() time.Time // this node's clock; see clusterTime
+	decisionTime func() engine.Moment
 
 	fast      *fasthttp.Server
 	router    router
@@ -104,7 +105,7 @@ func New(cfg Config, eng *engine.Engine, log zerolog.Logger, reg *prometheus.Reg
 // Open has the server answer everything, from this engine. It may be called once,
 // also while the server serves.
 func (s *Server) Open(eng *engine.Engine) {
-	s.engine = eng
+	s.engine, s.decisionTime = eng, eng.DecisionTime
 	s.open(eng.Access)
 }
 
@@ -114,7 +115,7 @@ func (s *Server) open(g gate) {
 }
 
 // clusterTime is the time of outcomes, events and reports: this node's clock, unless most nodes have
-// another time. Decisions use the node's clock in any case, as their windows end by it.
+// another time.
 func (s *Server) clusterTime() decision.Time {
 	if s.engine.Node.ClockWrong() {
 		return decision.Time(s.engine.Node.Now())

@@ -62,17 +62,18 @@ type removal struct {
 	member           []byte // as AppendDecision and AppendOutcome write it
 	list             *erasure.List
 	tenant           string
+	now              func() decision.Time
 }
 
 // readRemoval reads a file that erase made.
-func readRemoval(path string) (*removal, error) {
+func readRemoval(path string, now func() decision.Time) (*removal, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
 	if filepath.Ext(path) == endMissed {
 		list, err := erasure.Read(string(content))
-		return &removal{list: list, tenant: filepath.Base(filepath.Dir(path))}, err
+		return &removal{list: list, tenant: filepath.Base(filepath.Dir(path)), now: now}, err
 	}
 	if filepath.Ext(path) == endErase {
 		e := &removal{customer: string(content)}
@@ -88,7 +89,7 @@ func readRemoval(path string) (*removal, error) {
 // has reports whether a record is to be erased. The text of ids has their order.
 func (e *removal) has(r *Record) bool {
 	if e.list != nil {
-		return listed(e.list, e.tenant, r)
+		return listed(e.list, e.tenant, r, e.now)
 	}
 	if e.importID == "" {
 		return r.CustomerID == e.customer
@@ -99,7 +100,7 @@ func (e *removal) has(r *Record) bool {
 // hasLine is has of a record's line. A customer's id goes wherever a record has it.
 func (e *removal) hasLine(line []byte) bool {
 	if e.list != nil {
-		return listedLine(e.list, e.tenant, line)
+		return listedLine(e.list, e.tenant, line, e.now)
 	}
 	if !bytes.Contains(line, e.member) {
 		return false
@@ -138,7 +139,7 @@ func (f *files) eraseAll(all []string) {
 }
 
 func (f *files) eraseOne(path string) error {
-	e, err := readRemoval(path)
+	e, err := readRemoval(path, f.options.now)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // asked for twice and done, or deleted with its tenant
 	}

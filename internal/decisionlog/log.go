@@ -35,6 +35,14 @@ type Options struct {
 	QueueBytes int           // that may wait to be written
 	Flush      time.Duration // how long they wait
 	Log        zerolog.Logger
+	Now        func() decision.Time // the clock that dates decisions; nil: the wall clock
+}
+
+func (o *Options) now() decision.Time {
+	if o.Now == nil {
+		return decision.TimeOf(time.Now())
+	}
+	return o.Now()
 }
 
 // DefaultOptions are the defaults for a directory.

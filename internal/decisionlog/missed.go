@@ -25,8 +25,7 @@ func (l *Log) Applied(at, steps decision.Time) {
 }
 
 func (l *Log) tick() {
-	now := time.Now()
-	l.clock.Tick(decision.TimeOf(now), decision.Time(now.Sub(l.opened).Milliseconds()))
+	l.clock.Tick(l.options.now(), decision.Time(time.Since(l.opened).Milliseconds()))
 }
 
 // Erase carries out erasures, later, in one pass over a tenant's files. What was logged after an
@@ -65,7 +64,7 @@ func (l *Log) Erase(all ...erasure.Erasure) func(tenantID, customerID string, at
 	if !l.unnoted {
 		_ = durable.WriteFile(path, path+endTemp, mark)
 	}
-	now := decision.TimeOf(time.Now())
+	now := l.options.now()
 	return func(tenantID, customerID string, at decision.Time) bool {
 		return taken.HasDecision(tenantID, customerID, at, now)
 	}
@@ -82,7 +81,7 @@ func readCaughtUp(path string) (last erasure.Erasure, bound decision.Time) {
 
 // listedLine is listed of a record's line. It parses only lines that name something erased. A
 // customer's id counts wherever a record has it.
-func listedLine(l *erasure.List, tenant string, line []byte) bool {
+func listedLine(l *erasure.List, tenant string, line []byte, now func() decision.Time) bool {
 	customer := erasedID(l, erasure.Customer, tenant, line, `"customerId":"`)
 	if customer == "" && erasedID(l, erasure.Import, tenant, line, `"importId":"`) == "" {
 		return false
@@ -92,7 +91,7 @@ func listedLine(l *erasure.List, tenant string, line []byte) bool {
 		return customer != ""
 	}
 	r.CustomerID = customer
-	return listed(l, tenant, r)
+	return listed(l, tenant, r, now)
 }
 
 // erasedID returns the first value of a member in a line that the list has, else "".
@@ -115,9 +114,9 @@ func erasedID(l *erasure.List, kind erasure.Kind, tenant string, line []byte, me
 }
 
 // listed reports whether a record is from before an erasure of its customer or its import.
-func listed(l *erasure.List, tenant string, r *Record) bool {
+func listed(l *erasure.List, tenant string, r *Record, now func() decision.Time) bool {
 	if r.InteractionID == "" {
-		return l.HasDecision(tenant, r.CustomerID, r.At, decision.TimeOf(time.Now()))
+		return l.HasDecision(tenant, r.CustomerID, r.At, now())
 	}
 	// The time of an outcome is the client's, so its id says when it came.
 	before := func(kind erasure.Kind, id string) bool {

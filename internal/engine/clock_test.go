@@ -2,11 +2,14 @@ package engine
 
 import (
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
 // A clock that is 500 days ahead, on the leader of three nodes or on a node alone,
@@ -76,5 +79,53 @@ func TestAWrongClockLosesNothing(t *testing.T) {
 			}
 			check("right again")
 		})
+	}
+}
+
+// A node alone follows its clock. Its windows do not: none ends by a step forward, and decisions
+// with a date in the future hold up no silence.
+func TestAStepOfTheClockMovesNoWindow(t *testing.T) {
+	t.Parallel()
+	var ahead atomic.Int64
+	n := fresh(t, func(c *Config) {
+		c.Cluster.Clock = func() time.Time { return time.Now().Add(time.Duration(ahead.Load()) * time.Millisecond) }
+	})
+	set := func(to decision.Time) {
+		ahead.Store(int64(to))
+		until(t, n.ctx, func() bool { off := n.DecisionTime().Steps - to; return max(off, -off) < oneHour })
+	}
+	m := n.model("m", decision.ContextualBandit)
+	decide := func() (id string) {
+		for i := range 100 {
+			at := n.DecisionTime()
+			id = n.answer(scoring.Request{ModelID: m.ID, CustomerID: fmt.Sprint("c", i), At: at.At, Steps: at.Steps, Offers: []scoring.Offer{travel}}).DecisionID
+		}
+		return strings.Clone(id)
+	}
+	before := decide()
+	set(24 * oneHour)
+	decide()
+	set(0) // the tasks have run meanwhile
+	decide()
+	if joined, silent := n.respond(before, "accept").Joined, n.Outcomes.Silent.Load(); !joined || silent != 0 {
+		t.Errorf("after the steps: joined %v, %d decisions silent, want an answer joined and none silent", joined, silent)
+	}
+	n.Outcomes.RecordSilence(n.ctx, n.DecisionTime().Steady()+oneHour)
+	if got := n.Outcomes.Silent.Load(); got != 299 {
+		t.Errorf("a window later %d decisions are silent, want 299", got)
+	}
+}
+
+// The decisions of an older build, or of a node alone, may have dates in the future.
+func TestDecisionsFromTheFutureEndAWindowAfterTheStart(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	m := n.model("m", decision.ContextualBandit)
+	n.everyTenthAccepts(m, 100, now()+23*oneHour)
+	n.stop()
+	n = start(t, n.dir)
+	n.Outcomes.RecordSilence(n.ctx, n.DecisionTime().Steady()+oneHour)
+	if got := n.Outcomes.Silent.Load(); got != 90 {
+		t.Errorf("%d decisions are silent, want 90", got)
 	}
 }

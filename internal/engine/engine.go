@@ -13,7 +13,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster"
-	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/endpoint"
 	"github.com/praetor-engine/praetor/internal/engine/access"
 	"github.com/praetor-engine/praetor/internal/engine/cells"
@@ -91,7 +90,7 @@ func Open(config Config, log zerolog.Logger) (*Engine, error) {
 	}
 	joined := make(joins, maxJoins)
 	c := config.clusterConfig()
-	c.Answer, c.Joined = l.answer, joined.add
+	c.Answer, c.Joined, c.TimeAgreed = l.answer, joined.add, l.pending.SetClock
 	node, err := cluster.Open(c, l.machine, log)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("engine: open the log: %w", err), l.close())
@@ -155,7 +154,7 @@ func (e *Engine) replicateLast(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	e.Monitoring.Scores.Replicate(ctx, decision.TimeOf(time.Now()))
+	e.Monitoring.Scores.Replicate(ctx, e.DecisionTime().At)
 }
 
 // TakeSnapshot takes a snapshot now.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"time"
 
 	"github.com/rs/zerolog"
 
@@ -54,22 +53,23 @@ func openLocal(config *Config, log zerolog.Logger) (*localState, error) {
 	if err != nil {
 		return nil, fmt.Errorf("engine: open the history: %w", err)
 	}
-	decisions, err := decisionlog.Open(config.decisionLog(log))
+	remember := config.Pending
+	remember.Node = config.Cluster.NodeID
+	waiting, logging := pending.New(remember), config.decisionLog(log)
+	logging.Now = func() decision.Time { return waiting.Now().At }
+	decisions, err := decisionlog.Open(logging)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("engine: open the log of decisions: %w", err), store.Close())
 	}
 	l := &localState{
 		history: store, decisions: decisions, checker: core.NewChecker(config.Cluster.NodeID, log), feed: notifications.NewFeed(),
-		jobs: jobs.NewRunner(config.TrainWorkers), pendingFile: filepath.Join(config.Cluster.DataDir, "pending"),
+		jobs: jobs.NewRunner(config.TrainWorkers), pending: waiting, pendingFile: filepath.Join(config.Cluster.DataDir, "pending"),
 	}
 	l.jobs.Timeout = config.TrainTimeout
-	remember := config.Pending
-	remember.Node = config.Cluster.NodeID
-	l.pending = pending.New(remember)
 	if err = l.pending.Load(l.pendingFile); err != nil {
 		log.Warn().Err(err).Msg("decisions from before the restart are lost; their outcomes are recorded, and models that learn from silence do not learn them")
 	}
-	if l.progress, err = pending.OpenProgress(l.pendingFile+".progress", decision.TimeOf(time.Now()), err == nil); err != nil {
+	if l.progress, err = pending.OpenProgress(l.pendingFile+".progress", waiting.Now().Steady(), err == nil); err != nil {
 		log.Warn().Err(err).Msg("cannot note that the node runs; after a crash, trainings may not know which decisions it lost")
 	}
 	if config.MonitorScores > 0 {

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 
+	"github.com/praetor-engine/praetor/internal/pending"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
@@ -14,6 +15,12 @@ const DefaultShadowShare = 0.02
 func (e *Engine) Score(ctx context.Context, req *scoring.Request, a *scoring.Answer) error {
 	return e.scoring.Score(ctx, req, a)
 }
+
+// Moment is a time of the clock that dates decisions.
+type Moment = pending.Moment
+
+// DecisionTime returns the present time for the request of a score or a ranking.
+func (e *Engine) DecisionTime() Moment { return e.local.pending.Now() }
 
 // Rank ranks offers; see scoring.Service.Rank.
 func (e *Engine) Rank(ctx context.Context, req *scoring.Request, a *scoring.Answer) error {

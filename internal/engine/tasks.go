@@ -81,7 +81,10 @@ func (t *task) try(ctx context.Context, on *core.Core, do work, now time.Time) (
 func (e *Engine) periodicTasks() []*task {
 	always := func(do work) func() work { return func() work { return do } }
 	at := func(do func(context.Context, decision.Time)) func() work {
-		return always(func(ctx context.Context, now time.Time) { do(ctx, decision.TimeOf(now)) })
+		return always(func(ctx context.Context, _ time.Time) { do(ctx, e.DecisionTime().At) })
+	}
+	steady := func(do func(context.Context, decision.Time)) func() work {
+		return always(func(ctx context.Context, _ time.Time) { do(ctx, e.DecisionTime().Steady()) })
 	}
 	return []*task{
 		{name: "retrain", interval: 10 * time.Second, leader: true, begin: func() work { return training.NewRetrainer(e.Training).Look }},
@@ -101,8 +104,8 @@ func (e *Engine) periodicTasks() []*task {
 		{name: "replicate_assignments", interval: 500 * time.Millisecond, begin: at(e.Experiments.Reporter.Report)},
 		{name: "replicate_scores", interval: e.config.MonitorInterval, begin: at(e.Monitoring.Scores.Replicate)},
 		{name: "replicate_offer_names", interval: time.Second, begin: at(e.Monitoring.OfferNames.Replicate)},
-		{name: "count_silence", interval: outcomes.CountInterval, begin: at(e.Outcomes.CountSilence)},
-		{name: "silence", interval: time.Second, begin: at(e.Outcomes.RecordSilence)},
+		{name: "count_silence", interval: outcomes.CountInterval, begin: steady(e.Outcomes.CountSilence)},
+		{name: "silence", interval: time.Second, begin: steady(e.Outcomes.RecordSilence)},
 		{name: "absent_nodes", interval: 2 * time.Second, begin: at(outcomes.NewAbsences(e.Outcomes).Look)},
 		{name: "lake", interval: min(time.Second, e.config.Lake.Every), leader: true, begin: func() work { return lakes.NewWriter(e.Lakes).Look }},
 		{name: "lake_decisions", interval: e.config.Lake.Every, begin: always(func(ctx context.Context, _ time.Time) { e.Lakes.ShipDecisions(ctx) })},

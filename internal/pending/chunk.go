@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"hash/maphash"
 	"unsafe"
+
+	"github.com/praetor-engine/praetor/internal/decision"
 )
 
 // chunk is a piece of memory that fills with items: decisions, and parts that they
@@ -16,6 +18,9 @@ type chunk struct {
 	next  int      // the first item that is not done with
 	parts []uint32 // hash table of the parts' places plus 1
 	known int      // parts in the table
+
+	runs   []run         // see clock.go
+	latest decision.Time // no decision in it was made after this steady time; 0: no bound
 }
 
 // partSlots is the size of the table of parts; parts beyond three quarters of it are
@@ -64,6 +69,9 @@ func (c *chunk) intern(part []byte) int {
 
 // put writes a decision and returns its place.
 func (c *chunk) put(r *record) (at int) {
+	if c.stepsAt(len(c.data)) != r.steps {
+		c.runs = append(c.runs, run{len(c.data), r.steps})
+	}
 	from := 0
 	for i, end := range r.ends {
 		place := c.intern(r.parts[from:end])

@@ -137,7 +137,7 @@ type Due struct {
 // maxDue bounds how many decisions are looked at while their shard is locked.
 const maxDue = 500
 
-// Due returns the next decisions whose windows have ended at a time, of which asks names
+// Due returns the next decisions whose windows have ended at a steady time, of which asks names
 // the families whose models learn from silence. They are remembered until Done. It must
 // not be called again before that, and ok is false when there is none.
 func (s *Store) Due(now decision.Time, asks func(tenantID, family string) bool) (d Due, ok bool) {
@@ -161,7 +161,7 @@ func (sh *shard) due(q *queue, now decision.Time, asks func(tenantID, family str
 		next := c.next
 		for at, ok := c.decision(); ok && d.count < maxDue; at, ok = c.decision() {
 			v := viewOf(c, at)
-			if v.at+q.window > now {
+			if v.steady()+q.window > now {
 				c.next = next
 				return d
 			}

@@ -129,8 +129,10 @@ func (d *Moved) Append(b []byte) []byte {
 
 // Take remembers decisions that came from another cluster, but for those that are known.
 func (s *Store) Take(all []Moved) {
+	now := s.Now()
 	for i := range all {
 		if d := &all[i]; !s.has(&d.Decision) {
+			d.Steps = max(now.Steps, d.At-now.Steady()) // one with a date in the future counts as made now
 			s.remember(&d.Decision, d.flags, true)
 		}
 	}

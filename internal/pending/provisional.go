@@ -86,7 +86,7 @@ type cursor struct {
 
 // Provisional returns decisions whose silence counts from now on, at most limit of them; the
 // outcomes that follow say so (Match.Counted). asks names the families whose models can take
-// a silence back.
+// a silence back. now is a steady time.
 func (s *Store) Provisional(now decision.Time, asks func(tenantID, family string) bool, limit int) []Match {
 	p := pass{asks: asks, limit: limit, shares: map[*delays][ages]float64{}}
 	first := s.turn.Add(1) // each shard is the first at times, for when there is more than limit
@@ -133,7 +133,7 @@ func (p *pass) over(sh *shard, q *queue, stage int, until decision.Time) {
 		part, from, to := c.head(cur.at)
 		if !part {
 			v := viewOf(c, cur.at)
-			if v.at > until {
+			if v.steady() > until {
 				return
 			}
 			if p.counts(sh, &v, place{c.slot, uint32(cur.at)}, stage) {

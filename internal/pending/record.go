@@ -42,10 +42,12 @@ type record struct {
 	refs  []int // places in body of the references to parts
 	parts []byte
 	ends  []int // of each part
+	steps decision.Time
 }
 
 func (r *record) encode(d *Decision, node uint32) {
 	r.body, r.refs, r.parts, r.ends = r.body[:0], r.refs[:0], r.parts[:0], r.ends[:0]
+	r.steps = d.Steps
 	if id, ok := decision.ParseDecisionID(d.ID); ok && id.Node == node && id.Seconds == uint32(d.At/1000) {
 		r.body = append(r.body, flagOwnID)
 		r.body = wire.AppendUint64(r.body, id.Random)[:1+ownIDSize]

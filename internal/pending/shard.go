@@ -117,7 +117,7 @@ func (sh *shard) remove(c *chunk) {
 	sh.chunks[c.slot] = nil
 	if c.parts != nil && cap(c.data) == sh.store.chunkSize() {
 		clear(c.parts)
-		c.data, c.next, c.known = c.data[:0], 0, 0
+		c.data, c.runs, c.next, c.known = c.data[:0], c.runs[:0], 0, 0
 		sh.spare = c
 	}
 }

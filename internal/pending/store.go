@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/hash"
@@ -20,6 +21,7 @@ type Decision struct {
 	TenantID string
 	Tenant   uint32 // the tenant's number
 	At       decision.Time
+	Steps    decision.Time // see Moment
 	Window   decision.Time // how long outcomes may follow, in milliseconds
 
 	ModelID, Family, Variant, ExperimentID string
@@ -69,6 +71,7 @@ const shardCount = 16
 type Store struct {
 	options Options
 	node    uint32
+	clock   clock
 	shards  [shardCount]shard
 	encode  sync.Pool // of *record
 
@@ -93,6 +96,7 @@ type usage struct {
 // New returns an empty store.
 func New(options Options) *Store {
 	s := &Store{options: options, node: decision.NodeNumber(options.Node), delays: map[familyKey]*delays{}}
+	s.clock.start = time.Now()
 	s.encode.New = func() any { return new(record) }
 	for i := range s.shards {
 		s.shards[i].store, s.shards[i].index, s.shards[i].older = s, map[uint64]place{}, map[place]place{}

@@ -23,7 +23,8 @@ type Request struct {
 	CustomerID      string
 	Row             decision.Row // attributes and context of the customer, sorted
 	At              decision.Time
-	Rand            *rand.Rand // a generator of the calling goroutine
+	Steps           decision.Time // of the clock that gave At, see pending.Moment
+	Rand            *rand.Rand    // a generator of the calling goroutine
 	Explain         bool
 	// DryRun leaves no trace: the decision has no id, is not counted, logged or
 	// remembered, and assigns nobody.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"time"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/command"
@@ -51,7 +50,7 @@ func (s *Cells) unreportedAt(ctx context.Context, member string) (all []loss.Los
 
 // away returns the loss of a member that does not answer.
 func (s *Cells) away(member string) loss.Loss {
-	now := decision.TimeOf(time.Now())
+	now := s.pending.Now().At
 	return loss.Loss{Through: s.lastSeen(member, now) - loss.Lag/2, Started: now}
 }
 

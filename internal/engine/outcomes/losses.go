@@ -14,11 +14,19 @@ import (
 
 // start is how far a node has dealt with the decisions from before its start.
 type start struct {
+	resume  sync.Once
 	checked atomic.Bool // see checkCopy
 	unload  sync.Once
 	tried   atomic.Bool // see reportLossesFirst
 	try     sync.Once
 	members atomic.Bool // those that a restore or a recovery left behind are reported
+}
+
+// resume reports whether the silence of the decisions from before the start can be counted. The node
+// must be ready: it then knows the cluster's time, whatever its own clock said at the start.
+func (s *Outcomes) resume() bool {
+	s.start.resume.Do(func() { s.pending.Resume(decision.Time(s.Node.Now())) })
+	return s.checkCopy()
 }
 
 // checkCopy forgets the decisions from an older copy of the data directory: their silence may have
@@ -56,7 +64,9 @@ func (s *Outcomes) reportLossesFirst(ctx context.Context) {
 // reportLosses replicates which decisions were lost before the start: those of this node, and those
 // of the members that a restore or a recovery left behind. The node must be ready.
 func (s *Outcomes) reportLosses(ctx context.Context) {
-	s.progress.Report(func(through, started decision.Time) bool { return s.reportLoss(ctx, s.NodeID, through, started) })
+	s.progress.Report(func(through, started decision.Time) bool {
+		return s.reportLoss(ctx, s.NodeID, through, started+s.pending.Now().Steps) // the clock may have been wrong at the start
+	})
 	if s.start.members.Load() {
 		return
 	}

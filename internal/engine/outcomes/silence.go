@@ -17,10 +17,10 @@ import (
 // where learningConfig.reward.silence says so. Whether a late label came before it is for
 // the log to say.
 
-// RecordSilence records the decisions of this node that are silent at a time. What cannot be
-// recorded now is recorded later.
+// RecordSilence records the decisions of this node that are silent at a steady time (see
+// pending.Moment). What cannot be recorded now is recorded later.
 func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
-	if s.Ready() != nil || !s.checkCopy() { // outcomes that are in the log may not be known here yet
+	if s.Ready() != nil || !s.resume() { // outcomes that are in the log may not be known here yet
 		return
 	}
 	asks := s.Machine.Directory.SilentFamilies()
@@ -28,7 +28,7 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 	for ctx.Err() == nil {
 		due, ok := s.pending.Due(now, asks.Has)
 		if !ok {
-			if err := s.progress.Advance(now); err != nil {
+			if err := s.progress.Advance(s.pending.Through(now)); err != nil {
 				s.Log.Debug().Err(err).Msg("cannot note how far silence is recorded")
 			}
 			return
@@ -114,20 +114,21 @@ const maxProvisional = 500
 
 // CountSilence has silent decisions of this node count provisionally. It takes a quarter of the
 // time at most, so that scores have theirs: when there are more decisions, they count later, at
-// the latest when their reward windows end.
+// the latest when their reward windows end. now is a steady time.
 func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
-	if s.Ready() != nil || !s.checkCopy() {
+	if s.Ready() != nil || !s.resume() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, CountInterval/4)
 	defer cancel()
 	asks, tenants := s.Machine.Directory.SilentFamilies(), s.Machine.Directory.Tenants()
+	date := now + s.pending.Now().Steps
 	overQuota := map[string]bool{} // the other tenants go on
 	counts := func(tenantID, family string) bool {
 		// An outcome takes the place of a silence that is marked here as counted. So none may be on
 		// its way to the log when a tenant that moves cannot write any more.
 		t := tenants[tenantID]
-		return t.At(now) == catalogue.Home && asks.Has(tenantID, family) && !overQuota[tenantID]
+		return t.At(date) == catalogue.Home && asks.Has(tenantID, family) && !overQuota[tenantID]
 	}
 	for asks.Any() && ctx.Err() == nil {
 		silent := s.pending.Provisional(now, counts, maxProvisional)

@@ -471,6 +471,9 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 		decided = decision.Time(o.At)
 	}
 	for _, x := range t.active {
+		if x.countedAsRecorded(o) {
+			continue
+		}
 		x.clientIDs = x.clientIDs || o.Decided != 0 && c.settings.Level >= levelLate && x.Uses(o.ModelID)
 		if !labels && !earns || x.forgot(o) {
 			continue

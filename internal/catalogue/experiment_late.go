@@ -87,3 +87,12 @@ func (t *tenant) decider(o *decision.Outcome) string {
 func (x *experimentRecord) forgot(o *decision.Outcome) bool {
 	return x.clientIDs && !o.Joined && o.DecisionID != "" && o.ImportID == ""
 }
+
+// countedAsRecorded reports whether an outcome is the rejoin of one that counted without its decision.
+func (x *experimentRecord) countedAsRecorded(o *decision.Outcome) bool {
+	if o.Original == nil {
+		return false
+	}
+	recorded := o.AsRecorded()
+	return !recorded.Lost() && !x.forgot(&recorded)
+}

@@ -9,6 +9,7 @@ import (
 
 // The binary form of an outcome, the same in the log and in the history:
 //
+//	original   optional: the byte markOriginal, then see appendOriginal
 //	unassigned optional: the byte markUnassigned
 //	seen       optional: the byte markSeen, then see AppendSeen
 //	decided    optional: the byte markTime, then the decision's time as a varint
@@ -39,6 +40,7 @@ const (
 	markTime       = directionMask << directionShift
 	markUnassigned = markTime | 1
 	markSeen       = markTime | 8
+	markOriginal   = markTime | 16
 )
 
 // LevelDecided is the level of the builds that read the time of an outcome's decision.
@@ -50,6 +52,9 @@ const LevelUnassigned = 13
 // LevelSeen is the level of the builds that read the customer's history as a ranking saw it.
 const LevelSeen = 13
 
+// LevelRejoin is the level from which a node joins the outcomes that came while it was away.
+const LevelRejoin = 14
+
 // minFieldSize is the encoded size of the shortest field: an empty name and its
 // kind.
 const minFieldSize = 2
@@ -57,6 +62,9 @@ const minFieldSize = 2
 // AppendOutcome appends the outcome as its sender knows it: without what
 // applying it adds (ID, Class, Before).
 func AppendOutcome(b []byte, o *decision.Outcome) []byte {
+	if o.Original != nil {
+		b = appendOriginal(append(b, markOriginal), o.Original)
+	}
 	if o.Unassigned {
 		b = append(b, markUnassigned)
 	}
@@ -110,6 +118,41 @@ func AppendOutcome(b []byte, o *decision.Outcome) []byte {
 	return b
 }
 
+// appendOriginal appends index and place of the id as uvarints, model, offer, category and channel, the
+// class as a byte, the summary, and the earlier kinds.
+func appendOriginal(b []byte, o *decision.Original) []byte {
+	b = wire.AppendUvarint(wire.AppendUvarint(b, o.ID.Index), uint64(o.ID.Seq))
+	for _, s := range [...]string{o.ModelID, o.OfferID, o.CategoryID, o.ChannelID} {
+		b = wire.AppendString(b, s)
+	}
+	return AppendKinds(AppendSummary(append(b, byte(o.Class)), &o.Before), o.Earlier)
+}
+
+func readOriginal(r *wire.Reader) *decision.Original {
+	return &decision.Original{
+		ID:      decision.InteractionID{Index: r.Uvarint(), Seq: uint32(r.Uvarint())},
+		ModelID: r.String(), OfferID: r.String(), CategoryID: r.String(), ChannelID: r.String(),
+		Class: decision.Classification(r.Byte()), Before: ReadSummary(r), Earlier: ReadKinds(r),
+	}
+}
+
+// AppendKinds appends kinds of outcomes: a count, then type and class of each.
+func AppendKinds(b []byte, kinds []decision.OutcomeKind) []byte {
+	b = wire.AppendUvarint(b, uint64(len(kinds)))
+	for _, k := range kinds {
+		b = append(wire.AppendString(b, k.Type), byte(k.Class))
+	}
+	return b
+}
+
+// ReadKinds reads what AppendKinds wrote.
+func ReadKinds(r *wire.Reader) (kinds []decision.OutcomeKind) {
+	for range r.Count(2) {
+		kinds = append(kinds, decision.OutcomeKind{Type: r.String(), Class: decision.Classification(r.Byte())})
+	}
+	return kinds
+}
+
 // AppendCounted appends a decision whose silence counted: its time as a varint, the offer's id
 // and category, and the offer's attributes, a row.
 func AppendCounted(b []byte, c *decision.Counted) []byte {
@@ -160,6 +203,10 @@ func decided(o *decision.Outcome) bool { return o.Family != "" || len(o.OfferAtt
 func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 	attributes, context, offer := o.Attributes[:0], o.Context[:0], o.OfferAttributes[:0]
 	flags, decidedAt := r.Byte(), int64(0)
+	var original *decision.Original
+	if flags == markOriginal {
+		original, flags = readOriginal(r), r.Byte()
+	}
 	unassigned := flags == markUnassigned
 	if unassigned {
 		flags = r.Byte()
@@ -179,7 +226,7 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 		ChannelID: r.String(), PlacementID: r.String(), ModelID: r.String(), DecisionID: r.String(),
 		IdempotencyKey: r.String(), At: r.Varint(),
 		Direction: decision.Direction(flags >> directionShift & directionMask), Joined: flags&flagJoined != 0,
-		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt), Unassigned: unassigned, Seen: seen,
+		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt), Unassigned: unassigned, Seen: seen, Original: original,
 	}
 	if flags&flagValue != 0 {
 		o.HasValue, o.ConversionValue = true, r.Float()

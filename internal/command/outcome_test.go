@@ -33,7 +33,12 @@ func TestOutcomeRoundTrip(t *testing.T) {
 	timed.Joined, timed.Decided = true, 1_769_999_000_456
 	unassigned := timed
 	unassigned.Unassigned = true
-	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned} {
+	rejoin := unassigned
+	rejoin.Original = &decision.Original{
+		ID: decision.InteractionID{Index: 7, Seq: 1}, ModelID: "m", OfferID: "o", CategoryID: "c", ChannelID: "web", Class: decision.Positive,
+		Before: decision.Summary{Impressions: 1, LastContactAt: 5}, Earlier: []decision.OutcomeKind{{Type: "impression"}},
+	}
+	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin} {
 		b := AppendOutcome(nil, &want)
 		r := wire.NewReader(string(b))
 		var got decision.Outcome

@@ -117,6 +117,41 @@ type Outcome struct {
 	Provisional bool
 	// Counted is set when that happened to the outcome's decision before.
 	Counted *Counted
+	// Original is set in a rejoin: the outcome is recorded already, without its decision, and the
+	// deciding node sends it again with the decision. It is no further interaction.
+	Original *Original
+}
+
+// Original is how an outcome was recorded while the node that decided did not answer.
+type Original struct {
+	ID                                      InteractionID
+	ModelID, OfferID, CategoryID, ChannelID string // as the client sent them
+	Class                                   Classification
+	Before                                  Summary
+	Earlier                                 []OutcomeKind
+}
+
+// AsRecorded returns the outcome that a rejoin repeats, without its attributes.
+func (o *Outcome) AsRecorded() Outcome {
+	r := o.Original
+	return Outcome{
+		ID: r.ID, Type: o.Type, Class: r.Class, At: o.At, CustomerID: o.CustomerID, DecisionID: o.DecisionID, Family: o.Family,
+		ModelID: r.ModelID, OfferID: r.OfferID, CategoryID: r.CategoryID, ChannelID: r.ChannelID, Before: r.Before, Earlier: r.Earlier,
+	}
+}
+
+// MayRejoin reports whether a node that remembers the outcome's decision is to send it again. The
+// outcomes of an import are not: an undo would have to find both.
+func (o *Outcome) MayRejoin() bool {
+	return !o.Joined && o.DecisionID != "" && o.ImportID == "" && o.Type != NoResponse
+}
+
+func cloneKinds(kinds []OutcomeKind) []OutcomeKind {
+	kinds = slices.Clone(kinds)
+	for i := range kinds {
+		kinds[i].Type = strings.Clone(kinds[i].Type)
+	}
+	return kinds
 }
 
 // Counted is a decision whose silence counted provisionally, with the offer that it counted for.
@@ -136,9 +171,12 @@ func (o *Outcome) Clone() *Outcome {
 		*s = strings.Clone(*s)
 	}
 	c.Attributes, c.Context, c.OfferAttributes = o.Attributes.Clone(), o.Context.Clone(), o.OfferAttributes.Clone()
-	c.Earlier = slices.Clone(o.Earlier)
-	for i := range c.Earlier {
-		c.Earlier[i].Type = strings.Clone(c.Earlier[i].Type)
+	c.Earlier = cloneKinds(o.Earlier)
+	if o.Original != nil {
+		r := *o.Original
+		r.ModelID, r.OfferID, r.CategoryID, r.ChannelID = strings.Clone(r.ModelID), strings.Clone(r.OfferID), strings.Clone(r.CategoryID), strings.Clone(r.ChannelID)
+		r.Earlier = cloneKinds(r.Earlier)
+		c.Original = &r
 	}
 	if o.Counted != nil {
 		n := *o.Counted
@@ -158,7 +196,7 @@ func (o *Outcome) CountedAlready(byOffer bool) bool {
 // answered.
 func (o *Outcome) Silence() Outcome {
 	s := *o
-	s.Type, s.Class, s.At = NoResponse, Neutral, o.Counted.At
+	s.Type, s.Class, s.At, s.Original = NoResponse, Neutral, o.Counted.At, nil
 	s.OfferID, s.CategoryID, s.OfferAttributes = o.Counted.OfferID, o.Counted.CategoryID, o.Counted.OfferAttributes
 	s.Seen.Offer = o.Seen.Counted
 	return s

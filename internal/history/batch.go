@@ -74,7 +74,8 @@ func (s *Store) Begin(index uint64, at int64) *Batch {
 // fills Before from the customer's summary with the offer, counts the outcome
 // into that summary and keeps it with its encoded form (command.AppendOutcome),
 // dropping the oldest rows that are over the limits. The strings of o may share
-// memory with the entry: what is stored is copied.
+// memory with the entry: what is stored is copied. A rejoin is stored
+// for scans alone: no summary, list or count has it.
 //
 // After a storage error it does nothing; Commit returns the error.
 func (b *Batch) Record(tenant uint32, o *decision.Outcome, encoded []byte, impression bool) {
@@ -84,9 +85,12 @@ func (b *Batch) Record(tenant uint32, o *decision.Outcome, encoded []byte, impre
 	t := b.image.open(tenant)
 	o.ID = decision.InteractionID{Index: b.index, Seq: b.seq}
 	b.seq++
-	o.Before = t.summaries.Record(o, impression, &b.summaries)
+	rows := int64(0)
+	if o.Original == nil {
+		o.Before, rows = t.summaries.Record(o, impression, &b.summaries), 1
+	}
 	b.write(t.space, o, encoded)
-	t.addRow(o.ID, b.at, b.limits)
+	t.addRow(o.ID, rows, b.at, b.limits)
 	b.retain(t)
 }
 

@@ -139,6 +139,9 @@ func (b *Batch) uncountStored(t *tenant, hash uint64, start decision.Interaction
 	defer it.Close()
 	var o decision.Outcome
 	for ok := it.First(); ok; ok = it.Next() {
+		if atRejoin(it) {
+			continue
+		}
 		id, err := keyID(it.Key(), indexKeySize)
 		if err == nil && len(hidden.imports) > 0 {
 			if err = b.image.read(t.space, id, &o); errors.Is(err, errErased) || err == nil && hidden.hides(&o) {

@@ -11,20 +11,21 @@ import (
 	"github.com/praetor-engine/praetor/internal/summaries"
 )
 
-// indexKey is a key of the index by customer or by import, which has no values.
+// indexKey is a key of the index by customer or by import. Only that of a rejoin has a value.
 type indexKey struct {
-	kind  byte
-	gone  bool // the key is to be deleted
-	space uint32
-	hash  uint64
-	id    decision.InteractionID
+	kind   byte
+	gone   bool // the key is to be deleted
+	rejoin bool
+	space  uint32
+	hash   uint64
+	id     decision.InteractionID
 }
 
 // appendKeys appends the keys that the indexes have of an interaction.
 func appendKeys(keys []indexKey, space uint32, o *decision.Outcome, gone bool) []indexKey {
-	keys = append(keys, indexKey{kindCustomer, gone, space, summaries.Hash(o.CustomerID), o.ID})
+	keys = append(keys, indexKey{kindCustomer, gone, o.Original != nil, space, summaries.Hash(o.CustomerID), o.ID})
 	if o.ImportID != "" {
-		keys = append(keys, indexKey{kindImport, gone, space, summaries.Hash(o.ImportID), o.ID})
+		keys = append(keys, indexKey{kindImport, gone, false, space, summaries.Hash(o.ImportID), o.ID})
 	}
 	return keys
 }
@@ -32,14 +33,21 @@ func appendKeys(keys []indexKey, space uint32, o *decision.Outcome, gone bool) [
 // addTo sets or deletes the key in a batch.
 func (k *indexKey) addTo(b *pebble.Batch) error {
 	var op *pebble.DeferredBatchOp
-	if k.gone {
+	switch {
+	case k.gone:
 		op = b.DeleteDeferred(indexKeySize)
-	} else {
+	case k.rejoin:
+		op = b.SetDeferred(indexKeySize, 1)
+		op.Value[0] = 1
+	default:
 		op = b.SetDeferred(indexKeySize, 0)
 	}
 	appendIndexKey(op.Key[:0], k.kind, k.space, k.hash, k.id)
 	return op.Finish()
 }
+
+// atRejoin reports whether an iterator of the index by customer stands on the key of a rejoin.
+func atRejoin(it *pebble.Iterator) bool { return len(it.Value()) > 0 }
 
 // compare orders keys as their bytes are ordered, and a deletion after its key.
 // Almost always the hashes differ.

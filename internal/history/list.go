@@ -18,7 +18,8 @@ type Filter struct {
 }
 
 func (f *Filter) matches(o *decision.Outcome) bool {
-	return (f.CustomerID == "" || f.CustomerID == o.CustomerID) &&
+	return o.Original == nil &&
+		(f.CustomerID == "" || f.CustomerID == o.CustomerID) &&
 		(f.OfferID == "" || f.OfferID == o.OfferID) &&
 		(f.Type == "" || f.Type == o.Type) &&
 		(f.ImportID == "" || f.ImportID == o.ImportID)
@@ -260,10 +261,13 @@ func (l *lister) readError(err error) error {
 	}
 }
 
-// count counts an iterator's keys, -1 when there are too many.
+// count counts the interactions of an iterator's keys, -1 when there are too many.
 func count(it *pebble.Iterator) int64 {
 	n := int64(0)
 	for ok := it.First(); ok; ok = it.Next() {
+		if atRejoin(it) {
+			continue
+		}
 		if n++; n > maxCounted {
 			return -1
 		}

@@ -47,10 +47,7 @@ func appendTail(b []byte, o *decision.Outcome) []byte {
 		b = summaries.AppendSummary(b, &o.Before)
 	}
 	if resolved&flagEarlier != 0 {
-		b = wire.AppendUvarint(b, uint64(len(o.Earlier)))
-		for _, k := range o.Earlier {
-			b = append(wire.AppendString(b, k.Type), byte(k.Class))
-		}
+		b = command.AppendKinds(b, o.Earlier)
 	}
 	return b
 }
@@ -85,9 +82,7 @@ func readTail(r *wire.Reader, o *decision.Outcome) {
 		o.Before = summaries.ReadSummary(r)
 	}
 	if resolved&flagEarlier != 0 {
-		for range r.Count(2) {
-			o.Earlier = append(o.Earlier, decision.OutcomeKind{Type: r.String(), Class: decision.Classification(r.Byte())})
-		}
+		o.Earlier = command.ReadKinds(r)
 	}
 }
 

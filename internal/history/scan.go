@@ -18,6 +18,8 @@ const checkEvery = 1024
 // inclusive, in log order. The outcome, its strings and its rows are valid
 // during the call only and reused for the next.
 //
+// It has the rejoins too (decision.Outcome.Original).
+//
 // It sees one state of the tenant, whatever is recorded or dropped meanwhile: the
 // rows that are retained when it starts. A row that cannot be read ends it with an
 // error; so do the context, Close, and f.

@@ -54,8 +54,8 @@ func (l *Limits) segmentFull(s *segment, at int64) bool {
 		at-s.opened > l.MaxAge.Milliseconds()/retentionSteps
 }
 
-// addRow counts a row into the last segment or a new one.
-func (t *tenant) addRow(id decision.InteractionID, at int64, limits *Limits) {
+// addRow puts a row into the last segment or a new one, where it counts as so many rows.
+func (t *tenant) addRow(id decision.InteractionID, rows, at int64, limits *Limits) {
 	n := len(t.segments)
 	if n == 0 || limits.segmentFull(&t.segments[n-1], at) {
 		t.segments = append(t.segments, segment{first: id, opened: at})
@@ -63,8 +63,8 @@ func (t *tenant) addRow(id decision.InteractionID, at int64, limits *Limits) {
 	}
 	s := &t.segments[n-1]
 	s.last, s.newest = id, at
-	s.rows++
-	t.rows.Add(1)
+	s.rows += rows
+	t.rows.Add(rows)
 }
 
 // retain drops the segments that are over the limits at a time and calls drop

@@ -36,6 +36,9 @@ const LevelOneSilence = 10
 // brought the first.
 const levelImports = 13
 
+// levelRejoin is command.LevelRejoin.
+const levelRejoin = 14
+
 // maxKinds is how many kinds of outcomes a tenant's decisions can be marked with; further
 // ones are not remembered.
 const maxKinds = 64
@@ -137,7 +140,8 @@ func (m *Memory) Add(tenantNumber uint32, o *decision.Outcome, at decision.Time,
 	if level >= Level {
 		a.family = cmp.Or(a.family, familyOf(o))
 		if !slices.ContainsFunc(earlier, decision.OutcomeKind.Answers) {
-			a.early = kind.Answers() && o.Counted == nil
+			// Only the rejoin of an outcome knows whether the silence counted.
+			a.early = kind.Answers() && o.Counted == nil && !(level >= levelRejoin && o.MayRejoin())
 			if level >= levelImports && kind.Answers() && o.ImportID != "" {
 				a.answers, a.source = 1, sourceOf(o)
 			}
@@ -150,6 +154,23 @@ func (m *Memory) Add(tenantNumber uint32, o *decision.Outcome, at decision.Time,
 	}
 	t.sum += a.mix()
 	return earlier
+}
+
+// Rejoin notes a rejoin, and reports whether it is the first of its outcome. It is remembered like a
+// decision that has the outcome's id.
+func (m *Memory) Rejoin(tenantNumber uint32, o *decision.Outcome, at decision.Time, level uint8) bool {
+	once := decision.Outcome{DecisionID: "\x00" + o.Original.ID.String(), Type: o.Type, Class: o.Class}
+	if m.First(tenantNumber, &once) != 0 {
+		return false
+	}
+	m.Add(tenantNumber, &once, at, level)
+	t := m.tenants[tenantNumber]
+	if a, _ := t.find(o); a != nil && !o.Answered() && (decision.OutcomeKind{Type: o.Type, Class: o.Class}).Answers() {
+		t.sum -= a.mix()
+		a.early = o.Counted == nil
+		t.sum += a.mix()
+	}
+	return true
 }
 
 // find returns the decision of an outcome, nil if it had none before, and its key. The first family

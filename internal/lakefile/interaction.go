@@ -43,7 +43,16 @@ type Interaction struct {
 	Earlier []Kind `parquet:"earlier,list"`
 	// When a joined decision with a client's id was made.
 	DecidedAt *int64 `parquet:"decidedAt,optional,timestamp(millisecond)"`
+	// Of a row with the outcome rejoin: the interaction that it repeats, with that one's outcome and classification.
+	RejoinOf             string   `parquet:"rejoinOf,optional"`
+	RejoinOutcome        string   `parquet:"rejoinOutcome,optional,dict"`
+	RejoinClassification string   `parquet:"rejoinClassification,optional,dict"`
+	RejoinValue          *float64 `parquet:"rejoinValue,optional"`
 }
+
+// rejoin is the outcome of a row that repeats another with its decision. The row is neutral and has no
+// value, so that sums over the table have the outcome once.
+const rejoin = "(rejoin)"
 
 // Kind is an outcome's type with what it meant.
 type Kind struct {
@@ -72,6 +81,10 @@ func interactionOf(o *decision.Outcome, buf []byte) (Interaction, []byte) {
 	}
 	for _, k := range o.Earlier {
 		i.Earlier = append(i.Earlier, Kind{own(k.Type), k.Class.String()})
+	}
+	if o.Original != nil {
+		i.RejoinOf, i.RejoinOutcome, i.RejoinClassification, i.RejoinValue = o.Original.ID.String(), i.Outcome, i.Classification, i.ConversionValue
+		i.Outcome, i.Classification, i.ConversionValue = rejoin, decision.Neutral.String(), nil
 	}
 	return i, buf
 }
@@ -103,6 +116,13 @@ func (i *Interaction) outcome(o *decision.Outcome) error {
 	}
 	if i.ConversionValue != nil {
 		o.ConversionValue, o.HasValue = *i.ConversionValue, true
+	}
+	if original, ok := decision.ParseInteractionID(i.RejoinOf); ok {
+		o.Original, o.Type = &decision.Original{ID: original}, i.RejoinOutcome
+		o.Class, _ = decision.ParseClassification(i.RejoinClassification)
+		if i.RejoinValue != nil {
+			o.ConversionValue, o.HasValue = *i.RejoinValue, true
+		}
 	}
 	for _, k := range i.Earlier {
 		class, _ := decision.ParseClassification(k.Classification)

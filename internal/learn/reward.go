@@ -49,8 +49,13 @@ func (s *Spec) first(o *decision.Outcome) bool {
 // knows reports whether enough is known of the outcome to learn from it. Of a decision
 // that was lost, silence will never be learned, so a model that learns from silence must
 // not learn the outcome either: it would hear successes alone. The others learn from what
-// the outcome brings, if it brings what they learn from.
+// the outcome brings, if it brings what they learn from. A rejoin is for the models that
+// waited for it.
 func (s *Spec) knows(o *decision.Outcome) bool {
+	if o.Original != nil {
+		recorded := o.AsRecorded()
+		return s.Reward.Silence && recorded.Lost()
+	}
 	if !o.Lost() {
 		return true
 	}
@@ -63,7 +68,7 @@ func (s *Spec) knows(o *decision.Outcome) bool {
 // Misses reports whether the model would learn from an answer if its decision had been remembered,
 // and does not.
 func (s *Spec) Misses(modelID string, o *decision.Outcome) bool {
-	if s.knows(o) {
+	if o.Original != nil || s.knows(o) {
 		return false
 	}
 	inTime := *o

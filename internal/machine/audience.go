@@ -79,15 +79,19 @@ func (m *Machine) survey(t *tenantRuntime) {
 
 // answered marks the decision of an outcome, where this node made it, as one whose silence
 // means nothing any more: when the outcome was a label for every model that learns from
-// silence.
-func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) {
+// silence. It reports whether this node is to rejoin the outcome.
+func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outcome) (awaited bool) {
 	if m.local.Pending == nil || o.Type == decision.NoResponse {
-		return
+		return false
 	}
 	m.survey(t) // now, and not under the lock of Label, which rankings need
 	m.local.Pending.Label(t.Ordinal, t.ID, o.DecisionID, ctx.at, o.Class == decision.Positive, func(family string) bool {
 		if !o.Means(family) {
 			return false
+		}
+		if o.MayRejoin() && m.Directory.silent.Has(t.ID, family) {
+			m.Unjoined.Store(ctx.index)
+			awaited = m.Catalogue.Settings().Level >= command.LevelRejoin
 		}
 		for _, mr := range m.audience(t, family) {
 			if mr.spec.LearnsSilence(family) && !mr.spec.Labelled(o) {
@@ -96,4 +100,5 @@ func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outc
 		}
 		return !m.Directory.silent.Awaits(t.ID, family, o)
 	})
+	return awaited
 }

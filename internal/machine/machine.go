@@ -50,6 +50,8 @@ type Machine struct {
 	serving   map[uint64]*Optimization
 	commands  map[command.Kind]declared
 	lead      atomic.Uint64 // the catalogue's, for Lead
+	// Unjoined is the last log index that may have an outcome for this node to rejoin.
+	Unjoined atomic.Uint64
 }
 
 // Lead returns by how much positions run ahead of the log's index, after a recovery or since a

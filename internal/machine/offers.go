@@ -25,12 +25,14 @@ func (m *Machine) count(ctx *entryContext, t *tenantRuntime, o *decision.Outcome
 	if o.Counted != nil {
 		m.uncount(ctx, t, o)
 	}
-	m.countForModel(ctx, t, o)
+	if o.Original == nil || o.Original.ModelID == "" {
+		m.countForModel(ctx, t, o)
+	}
 	if o.Provisional && m.Labels.AnsweredEarly(t.Ordinal, o) {
 		return // it is silent only for models that give the answer no weight
 	}
 	m.Offers.Record(t.ID, o, impression, ctx.at, m.Catalogue.Settings().Level)
-	if catalogue.Labels(o) {
+	if catalogue.Labels(o) && o.Original == nil {
 		m.Catalogue.EachTrial(t.ID, o, func(experimentID, variant string) {
 			m.Trials.Answer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At), ctx.at)
 		})

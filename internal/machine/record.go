@@ -71,16 +71,23 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 		m.count(ctx, t, o, false)
 		return OutcomeResult{} // nothing happened that the history could have
 	}
-	if o.DecisionID != "" {
+	awaited := false
+	if o.Original != nil {
+		if !m.rejoin(ctx, t, o, impression) {
+			return OutcomeResult{Duplicate: true}
+		}
+	} else if o.DecisionID != "" {
 		o.Earlier = m.Labels.Add(t.Ordinal, o, ctx.at, m.Catalogue.Settings().Level)
 		if m.repeatsSilence(h, o) {
 			return OutcomeResult{Duplicate: true}
 		}
-		m.answered(ctx, t, o)
+		awaited = m.answered(ctx, t, o)
 	}
 	ctx.batch.Record(t.Ordinal, o, []byte(rec.Encoded), impression)
 	m.count(ctx, t, o, impression)
-	m.join(t, o)
+	if !awaited {
+		m.join(t, o)
+	}
 	if o.IdempotencyKey != "" {
 		m.Answers.Add(&idempotency.Answer{
 			Key: key, Tenant: t.Ordinal, Fingerprint: rec.Fingerprint, At: ctx.steady,
@@ -88,6 +95,18 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 		})
 	}
 	return OutcomeResult{ID: o.ID, Classification: class, At: decision.Time(o.At)}
+}
+
+// rejoin puts an outcome in the place of the one that it repeats; false if that has happened before.
+func (m *Machine) rejoin(ctx *entryContext, t *tenantRuntime, o *decision.Outcome, impression bool) bool {
+	recorded, level := o.AsRecorded(), m.Catalogue.Settings().Level
+	o.Class, o.Before, o.Earlier = recorded.Class, recorded.Before, recorded.Earlier
+	m.answered(ctx, t, o)
+	if !m.Labels.Rejoin(t.Ordinal, o, ctx.at, level) {
+		return false
+	}
+	m.Offers.Undo(t.ID, &recorded, impression, level)
+	return true
 }
 
 // repeatsSilence reports whether a node sends a silence that is recorded already, as it does after a

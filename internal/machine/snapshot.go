@@ -112,6 +112,7 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 		return err
 	}
 	m.replaceState(next)
+	m.Unjoined.Store(m.History.Applied())
 	m.eraseLocal(m.Erasures.After(applied)...)
 	models, err := state.ReadSection(src, state.SectionModels)
 	if err != nil {

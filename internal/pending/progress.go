@@ -3,6 +3,7 @@ package pending
 import (
 	"encoding/binary"
 	"errors"
+	"math"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -17,6 +18,8 @@ import (
 //	saved     1 byte    1: the node stopped and saved its decisions
 //
 // It is not synced while the node runs: an older time only makes a loss seem larger.
+//
+// A node that stops writes a second file, with the ending ".rejoined": see Rejoined; 8 bytes, little endian.
 type Progress struct {
 	mu               sync.Mutex
 	path             string
@@ -24,9 +27,14 @@ type Progress struct {
 	lost             bool
 	resumed          bool // the node stopped before, and saved its decisions
 	reported         atomic.Bool
+	rejoined         uint64
 }
 
-const progressSize = 9
+const (
+	progressSize   = 9
+	rejoinedEnding = ".rejoined"
+	notYet         = math.MaxUint64 // Rejoined of a node that started without decisions, until it is set
+)
 
 // OpenProgress reads the file and marks the node as running. loaded is false when decisions were
 // saved and could not be read. The Progress can be used after an error too.
@@ -37,6 +45,11 @@ func OpenProgress(path string, now decision.Time, loaded bool) (*Progress, error
 		p.resumed = !p.lost
 	}
 	p.reported.Store(!p.lost && !p.resumed)
+	if !p.resumed {
+		p.rejoined = notYet
+	} else if b, err := os.ReadFile(path + rejoinedEnding); err == nil && len(b) == 8 {
+		p.rejoined = binary.LittleEndian.Uint64(b)
+	}
 	return p, p.write(0, os.O_SYNC)
 }
 
@@ -74,6 +87,20 @@ func (p *Progress) Advance(through decision.Time) error {
 	return p.write(0, 0)
 }
 
+// Rejoined returns the log index up to which no outcome waits for this node to join it.
+func (p *Progress) Rejoined() uint64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.rejoined
+}
+
+// SetRejoined sets what Rejoined returns.
+func (p *Progress) SetRejoined(index uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.rejoined = index
+}
+
 // Saved notes that the node stops and has saved its decisions.
 func (p *Progress) Saved() error {
 	p.mu.Lock()
@@ -81,7 +108,10 @@ func (p *Progress) Saved() error {
 	if p.lost {
 		return nil
 	}
-	return p.write(1, os.O_SYNC)
+	if p.rejoined == notYet {
+		p.rejoined = 0
+	}
+	return errors.Join(os.WriteFile(p.path+rejoinedEnding, binary.LittleEndian.AppendUint64(nil, p.rejoined), 0o600), p.write(1, os.O_SYNC))
 }
 
 func (p *Progress) write(saved byte, flag int) error {

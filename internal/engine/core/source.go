@@ -81,7 +81,7 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	scan := func(f func(*decision.Outcome) error) error {
 		var unjoined, ignoredSilence, answers int64
 		defer func() {
-			s.unjoined.Store(unjoined)
+			s.unjoined.Store(max(unjoined, 0)) // the history may begin between an outcome and its rejoin
 			s.ignoredSilence.Store(ignoredSilence)
 			s.answers.Store(answers)
 		}()
@@ -89,7 +89,13 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 			if s.Spec.Misses(s.ModelID, o) {
 				unjoined++
 			}
-			if !s.Spec.Admits(s.ModelID, o) || isLost(o) || isOpen(o) && !s.open.takes(o) {
+			if !s.Spec.Admits(s.ModelID, o) {
+				return nil
+			}
+			if _, _, labels := s.Spec.Label(o); labels && o.Original != nil {
+				unjoined--
+			}
+			if isLost(o) || isOpen(o) && !s.open.takes(o) {
 				return nil
 			}
 			if o.Type == decision.NoResponse && !s.Spec.Labelled(o) {
@@ -155,7 +161,14 @@ func (s *Source) Pasts(ctx context.Context) (*learn.Pasts, error) {
 	if found := s.pasts.Load(); found != nil {
 		return found, nil
 	}
-	found, err := learn.FindPasts(func(f func(*decision.Outcome) error) error { return s.each(ctx, f) }, s.impressionTypes())
+	found, err := learn.FindPasts(func(f func(*decision.Outcome) error) error {
+		return s.each(ctx, func(o *decision.Outcome) error {
+			if o.Original != nil { // it is no further contact
+				return nil
+			}
+			return f(o)
+		})
+	}, s.impressionTypes())
 	if err == nil {
 		s.pasts.Store(found)
 	}

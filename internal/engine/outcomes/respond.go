@@ -135,6 +135,9 @@ func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
 		if !seen {
 			o.Seen = decision.Seen{}
 		}
+		if o.Original != nil {
+			level = command.LevelRejoin
+		}
 	}
 	return level
 }

@@ -25,7 +25,7 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 	}
 	asks := s.Machine.Directory.SilentFamilies()
 	s.reportLosses(ctx)
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && s.rejoin(ctx) {
 		due, ok := s.pending.Due(now, asks.Has)
 		if !ok {
 			if err := s.progress.Advance(s.pending.Through(now)); err != nil {
@@ -37,6 +37,9 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 			s.Log.Debug().Err(err).Int("decisions", len(due.Silent)).Msg("the silence of decisions waits to be recorded")
 			return
 		}
+		if !s.rejoin(ctx) { // a node that was paused has only now applied what came before its silence
+			return
+		}
 		s.pending.Done(due)
 	}
 }
@@ -44,7 +47,9 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 // ProposeSilence records the silent decisions. After an error, those that were recorded are not
 // due again.
 func (s *Outcomes) ProposeSilence(ctx context.Context, due *pending.Due) error {
-	errs := s.proposeNoResponses(ctx, due.Silent, func(m *pending.Match) decision.Outcome { return decision.Outcome{At: int64(m.At + due.Window)} })
+	errs := s.proposeJoined(ctx, due.Silent, func(i int) decision.Outcome {
+		return decision.Outcome{Type: decision.NoResponse, At: int64(due.Silent[i].At + due.Window)}
+	})
 	failure := cmp.Or(errs...)
 	for i, err := range errs {
 		if err != nil {
@@ -58,24 +63,24 @@ func (s *Outcomes) ProposeSilence(ctx context.Context, due *pending.Due) error {
 	return failure
 }
 
-// proposeNoResponses records an outcome of type no_response for each of the decisions, tenant by
+// proposeJoined records an outcome for each of the decisions, tenant by
 // tenant. It returns an error for each: nil unless it is worth trying again.
-func (s *Outcomes) proposeNoResponses(ctx context.Context, silent []pending.Match, outcomeOf func(*pending.Match) decision.Outcome) []error {
+func (s *Outcomes) proposeJoined(ctx context.Context, decisions []pending.Match, outcomeOf func(i int) decision.Outcome) []error {
 	tenants := map[string][]int{}
 	present := s.Machine.Directory.Tenants()
-	for i := range silent {
-		if present[silent[i].TenantID].Ordinal != silent[i].Tenant {
+	for i := range decisions {
+		if present[decisions[i].TenantID].Ordinal != decisions[i].Tenant {
 			continue // the tenant was deleted, and another may have its id
 		}
-		tenants[silent[i].TenantID] = append(tenants[silent[i].TenantID], i)
+		tenants[decisions[i].TenantID] = append(tenants[decisions[i].TenantID], i)
 	}
-	errs := make([]error, len(silent))
+	errs := make([]error, len(decisions))
 	for id, places := range tenants {
 		outcomes := make([]machine.OutcomeInput, len(places))
 		for k, i := range places {
-			o := outcomeOf(&silent[i])
-			o.Type, o.DecisionID = decision.NoResponse, silent[i].ID
-			complete(&o, &silent[i])
+			o := outcomeOf(i)
+			o.DecisionID = decisions[i].ID
+			complete(&o, &decisions[i])
 			outcomes[k].Outcome = o
 		}
 		w := core.Write{Principal: core.Principal{TenantID: id}}
@@ -135,8 +140,8 @@ func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
 		if len(silent) == 0 {
 			return
 		}
-		errs := s.proposeNoResponses(context.WithoutCancel(ctx), silent, func(m *pending.Match) decision.Outcome {
-			return decision.Outcome{Provisional: true, At: int64(m.At)}
+		errs := s.proposeJoined(context.WithoutCancel(ctx), silent, func(i int) decision.Outcome {
+			return decision.Outcome{Type: decision.NoResponse, Provisional: true, At: int64(silent[i].At)}
 		})
 		for i, err := range errs {
 			if err == nil {

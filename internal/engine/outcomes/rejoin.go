@@ -1,0 +1,91 @@
+package outcomes
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/pending"
+)
+
+// An outcome is recorded without its decision while the node that decided is away. That node comes back
+// with its decisions and records their silence, so models would learn the noes alone. It therefore finds
+// such outcomes in the history and sends them again, joined. See internal/pending/DESIGN.md.
+
+// maxRejoins is how many outcomes are rejoined by one request to the log.
+const maxRejoins = 500
+
+// rejoin joins the outcomes that came while this node was away. It reports false if it must be tried
+// again before silence is recorded.
+func (s *Outcomes) rejoin(ctx context.Context) bool {
+	after, through := s.progress.Rejoined(), s.Machine.History.Applied()
+	if s.Machine.Unjoined.Load() > after && s.pending.Stats().Decisions > 0 {
+		if s.Level() < command.LevelRejoin {
+			return true // those whose windows are still open at the end of the upgrade are joined then
+		}
+		for _, t := range s.Machine.Directory.Tenants() {
+			if err := s.rejoinTenant(ctx, &t, after, through); err != nil && ctx.Err() == nil && decision.KindOf(err) == decision.KindInternal {
+				s.Log.Warn().Err(err).Str("tenant", t.ID).Msg("outcomes that came while this node was away stay without their decisions")
+			} else if err != nil {
+				s.Log.Debug().Err(err).Str("tenant", t.ID).Msg("outcomes wait to be joined to their decisions")
+				return false
+			}
+		}
+	}
+	s.progress.SetRejoined(through)
+	return true
+}
+
+// rejoinTenant rejoins the outcomes between two log indexes. It may be repeated: the log takes each once.
+func (s *Outcomes) rejoinTenant(ctx context.Context, t *catalogue.Tenant, after, through uint64) error {
+	var decisions []pending.Match
+	var outcomes []*decision.Outcome
+	propose := func() error {
+		errs := s.proposeJoined(ctx, decisions, func(i int) decision.Outcome { return rejoinOf(outcomes[i]) })
+		decisions, outcomes = decisions[:0], outcomes[:0]
+		return cmp.Or(errs...)
+	}
+	err := s.Machine.History.ScanFrom(ctx, t.Ordinal, after, through, func(o *decision.Outcome) error {
+		if m, ok := s.decisionOf(t, o); ok {
+			decisions, outcomes = append(decisions, m), append(outcomes, o.Clone())
+		}
+		if len(outcomes) < maxRejoins {
+			return nil
+		}
+		return propose()
+	})
+	if err != nil {
+		return err
+	}
+	return propose()
+}
+
+// decisionOf returns the decision that an outcome is to be rejoined to.
+func (s *Outcomes) decisionOf(t *catalogue.Tenant, o *decision.Outcome) (m pending.Match, ok bool) {
+	d := &s.Machine.Directory
+	// A limited key must name a model of its families, so the family stands for the key's scope.
+	if !o.MayRejoin() || o.Family != "" && !d.SilentFamilies().Has(t.ID, o.Family) {
+		return m, false
+	}
+	m = s.pending.Seek(t.Ordinal, t.ID, &pending.Question{ID: o.DecisionID, OfferID: o.OfferID, CustomerID: o.CustomerID, ModelID: o.ModelID, Family: o.Family})
+	if m.ID == "" || m.Ambiguous || o.Family != "" && o.Family != m.Family || !d.SilentFamilies().Has(t.ID, m.Family) {
+		return m, false
+	}
+	age := decision.Time(o.At) - m.At
+	if mr := d.Models().Get(m.ModelID); mr != nil && age > d.SilentFamilies().Window(mr.ID, mr.Actor.Published().Spec) {
+		return m, false
+	}
+	return m, age >= 0 || o.Lost() // a client may have used its id before
+}
+
+// rejoinOf returns a recorded outcome as it is sent again, before its decision completes it.
+func rejoinOf(recorded *decision.Outcome) decision.Outcome {
+	o := *recorded
+	o.IdempotencyKey = ""
+	o.Original = &decision.Original{
+		ID: o.ID, ModelID: o.ModelID, OfferID: o.OfferID, CategoryID: o.CategoryID, ChannelID: o.ChannelID, Class: o.Class, Before: o.Before, Earlier: o.Earlier,
+	}
+	return o
+}

@@ -10,6 +10,7 @@ import (
 // The binary form of an outcome, the same in the log and in the history:
 //
 //	original   optional: the byte markOriginal, then see appendOriginal
+//	channel    optional: the byte markChannel, then the decision's channel, length-prefixed
 //	unassigned optional: the byte markUnassigned
 //	seen       optional: the byte markSeen, then see AppendSeen
 //	decided    optional: the byte markTime, then the decision's time as a varint
@@ -41,6 +42,7 @@ const (
 	markUnassigned = markTime | 1
 	markSeen       = markTime | 8
 	markOriginal   = markTime | 16
+	markChannel    = markTime | 32
 )
 
 // LevelDecided is the level of the builds that read the time of an outcome's decision.
@@ -55,6 +57,9 @@ const LevelSeen = 13
 // LevelRejoin is the level from which a node joins the outcomes that came while it was away.
 const LevelRejoin = 14
 
+// LevelChannel is the level of the builds that read the channel of an outcome's decision.
+const LevelChannel = 14
+
 // minFieldSize is the encoded size of the shortest field: an empty name and its
 // kind.
 const minFieldSize = 2
@@ -64,6 +69,9 @@ const minFieldSize = 2
 func AppendOutcome(b []byte, o *decision.Outcome) []byte {
 	if o.Original != nil {
 		b = appendOriginal(append(b, markOriginal), o.Original)
+	}
+	if o.OtherChannel {
+		b = wire.AppendString(append(b, markChannel), o.DecidedChannel)
 	}
 	if o.Unassigned {
 		b = append(b, markUnassigned)
@@ -207,6 +215,10 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 	if flags == markOriginal {
 		original, flags = readOriginal(r), r.Byte()
 	}
+	otherChannel, channel := flags == markChannel, ""
+	if otherChannel {
+		channel, flags = r.String(), r.Byte()
+	}
 	unassigned := flags == markUnassigned
 	if unassigned {
 		flags = r.Byte()
@@ -227,6 +239,7 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 		IdempotencyKey: r.String(), At: r.Varint(),
 		Direction: decision.Direction(flags >> directionShift & directionMask), Joined: flags&flagJoined != 0,
 		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt), Unassigned: unassigned, Seen: seen, Original: original,
+		OtherChannel: otherChannel, DecidedChannel: channel,
 	}
 	if flags&flagValue != 0 {
 		o.HasValue, o.ConversionValue = true, r.Float()

@@ -38,7 +38,9 @@ func TestOutcomeRoundTrip(t *testing.T) {
 		ID: decision.InteractionID{Index: 7, Seq: 1}, ModelID: "m", OfferID: "o", CategoryID: "c", ChannelID: "web", Class: decision.Positive,
 		Before: decision.Summary{Impressions: 1, LastContactAt: 5}, Earlier: []decision.OutcomeKind{{Type: "impression"}},
 	}
-	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin} {
+	elsewhere := rejoin
+	elsewhere.OtherChannel, elsewhere.DecidedChannel = true, "mail"
+	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin, elsewhere} {
 		b := AppendOutcome(nil, &want)
 		r := wire.NewReader(string(b))
 		var got decision.Outcome

@@ -103,6 +103,10 @@ type Outcome struct {
 	Unassigned bool
 	// Decided is when a joined decision was made whose id does not say that; 0: not known. See DecidedAt.
 	Decided Time
+	// OtherChannel: the joined decision has another channel than the outcome, DecidedChannel. That is
+	// empty only where the decision's silence counts.
+	OtherChannel   bool
+	DecidedChannel string
 	// Before is the customer's history with the offer as it stood before this
 	// outcome; set when applied.
 	Before Summary
@@ -166,7 +170,7 @@ type Counted struct {
 func (o *Outcome) Clone() *Outcome {
 	c := *o
 	for _, s := range []*string{
-		&c.CustomerID, &c.OfferID, &c.CategoryID, &c.ChannelID, &c.PlacementID, &c.ModelID, &c.DecisionID, &c.Type, &c.IdempotencyKey, &c.Family, &c.ImportID,
+		&c.CustomerID, &c.OfferID, &c.CategoryID, &c.ChannelID, &c.PlacementID, &c.ModelID, &c.DecisionID, &c.Type, &c.IdempotencyKey, &c.Family, &c.ImportID, &c.DecidedChannel,
 	} {
 		*s = strings.Clone(*s)
 	}
@@ -199,6 +203,9 @@ func (o *Outcome) Silence() Outcome {
 	s.Type, s.Class, s.At, s.Original = NoResponse, Neutral, o.Counted.At, nil
 	s.OfferID, s.CategoryID, s.OfferAttributes = o.Counted.OfferID, o.Counted.CategoryID, o.Counted.OfferAttributes
 	s.Seen.Offer = o.Seen.Counted
+	if o.OtherChannel {
+		s.ChannelID = o.DecidedChannel
+	}
 	return s
 }
 

@@ -67,6 +67,23 @@ type day struct {
 // own.
 type place struct{ offer, category, channel string }
 
+// placeOf returns where an outcome counts: in the channel of its decision, as the decision's silence does.
+// If that has none, an impression and the answers after it count in the channel that they name.
+func placeOf(o *decision.Outcome, impression bool) place {
+	switch {
+	case o.OfferID == "":
+		return place{}
+	case o.OtherChannel && (o.DecidedChannel != "" || !impression && !shown(o)):
+		return place{o.OfferID, o.CategoryID, o.DecidedChannel}
+	}
+	return place{o.OfferID, o.CategoryID, o.ChannelID}
+}
+
+// shown reports whether the outcome's decision had an impression, or another outcome that is no answer.
+func shown(o *decision.Outcome) bool {
+	return slices.ContainsFunc(o.Earlier, func(k decision.OutcomeKind) bool { return !k.Answers() })
+}
+
 // series has the days of a place, ascending, those without an outcome left out.
 type series struct {
 	place
@@ -153,11 +170,7 @@ func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, no
 	if e.Counts = e.grouped(); e.Counts == (Counts{}) && e.doubts == (doubts{}) {
 		return
 	}
-	at := place{}
-	if o.OfferID != "" {
-		at = place{o.OfferID, o.CategoryID, o.ChannelID}
-	}
-	s.count(tenantID, at, decision.DateOf(decision.Time(o.At)), e, now)
+	s.count(tenantID, placeOf(o, impression), decision.DateOf(decision.Time(o.At)), e, now)
 }
 
 // Answer counts one answer to a variant of a trial, in a store of trials.
@@ -241,11 +254,7 @@ func (s *Store) own(t *tenant, i int) *series {
 // Undo takes an outcome back that was counted. The day stays, also without an outcome. What
 // was moved to the totals since stays there.
 func (s *Store) Undo(tenantID string, o *decision.Outcome, impression bool, level uint8) {
-	at := place{}
-	if o.OfferID != "" {
-		at = place{o.OfferID, o.CategoryID, o.ChannelID}
-	}
-	s.uncount(tenantID, at, decision.DateOf(decision.Time(o.At)), entryOf(o, impression, level))
+	s.uncount(tenantID, placeOf(o, impression), decision.DateOf(decision.Time(o.At)), entryOf(o, impression, level))
 }
 
 func (s *Store) uncount(tenantID string, at place, date decision.Date, e entry) {

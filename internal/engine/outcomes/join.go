@@ -128,7 +128,11 @@ func (s *Outcomes) take(q *search, by *core.Principal, running *keyExperiments) 
 	case q.best.Ambiguous:
 		return errAmbiguous
 	default:
-		complete(q.outcome, &q.best)
+		o, m := q.outcome, &q.best
+		complete(o, m)
+		if o.ChannelID != m.ChannelID && (m.ChannelID != "" || m.Counted != nil || s.Machine.Directory.SilentFamilies().Has(by.TenantID, m.Family)) {
+			o.OtherChannel, o.DecidedChannel = true, m.ChannelID
+		}
 	}
 	return nil
 }

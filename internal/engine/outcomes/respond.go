@@ -113,10 +113,11 @@ func (s *Outcomes) proposeOutcomes(ctx context.Context, w *core.Write, outcomes 
 // fitLevel returns the level that the outcomes need. Until the log has it, it removes what an
 // older node cannot read.
 func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
-	var timed, unassigned, seen bool
+	var timed, unassigned, seen, channel bool
 	for i := range outcomes {
 		o := &outcomes[i]
 		timed, unassigned, seen = timed || o.Decided != 0, unassigned || o.Unassigned, seen || o.Seen.Known
+		channel = channel || o.OtherChannel
 	}
 	if timed = timed && s.Level() >= command.LevelDecided; timed {
 		level = command.LevelDecided
@@ -126,6 +127,9 @@ func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
 	}
 	if seen = seen && s.Level() >= command.LevelSeen; seen {
 		level = command.LevelSeen
+	}
+	if channel = channel && s.Level() >= command.LevelChannel; channel {
+		level = command.LevelChannel
 	}
 	for i := range outcomes {
 		o := &outcomes[i]
@@ -138,6 +142,7 @@ func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
 		if o.Original != nil {
 			level = command.LevelRejoin
 		}
+		o.OtherChannel = o.OtherChannel && channel
 	}
 	return level
 }

@@ -2,13 +2,15 @@ package api
 
 // OfferFigures are the outcomes of some time with the rate that they show.
 type OfferFigures struct {
-	Impressions uint64   `json:"impressions"`
-	Responses   uint64   `json:"responses"`
-	Positives   uint64   `json:"positives"`
-	Contacts    uint64   `json:"contacts"` // the impressions, and the responses of channels that report none
-	Rate        *float64 `json:"rate"`     // positives per contact; nil without one
-	CILower     float64  `json:"ciLower"`
-	CIUpper     float64  `json:"ciUpper"`
+	Impressions uint64 `json:"impressions"`
+	Responses   uint64 `json:"responses"`
+	Positives   uint64 `json:"positives"`
+	Contacts    uint64 `json:"contacts"` // the impressions, and the responses of channels that report none
+	// Awaited is the part of the contacts whose yeses are still to come, estimated from earlier delays.
+	Awaited uint64   `json:"awaited,omitempty"`
+	Rate    *float64 `json:"rate"` // positives per contact that is not awaited; nil without one
+	CILower float64  `json:"ciLower"`
+	CIUpper float64  `json:"ciUpper"`
 	// DesignEffect is by how much customers who return raise the variance of the rate; the interval has it.
 	DesignEffect float64 `json:"designEffect"`
 	// Doubts is nil where no outcome puts the rate in doubt.
@@ -39,6 +41,7 @@ type OfferCounts struct {
 	Responses   uint64 `json:"responses"`
 	Positives   uint64 `json:"positives"`
 	Contacts    uint64 `json:"contacts"`
+	Awaited     uint64 `json:"awaited,omitempty"` // see OfferFigures
 }
 
 // OfferChannel has the outcomes of one channel.

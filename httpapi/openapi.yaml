@@ -581,6 +581,7 @@ paths:
         The figures of the last days, up to today in UTC, and those of as many days before. A response is an outcome that says yes or no: a positive one, a negative one, or the
         silence that models learn as a no. A decision has one response, its first, and the yeses to other offers of its page that the customer saw and never answered before. The rate is of the contacts. These are, in each channel,
         the impressions or, where there are fewer of them, the responses: an impression without an answer is no yes. Intervals are Wilson's at 95 %, widened by `designEffect` where customers return.
+        An answer counts on the day of its impression and in the channel of its decision. Where yeses take time, the rate leaves out the contacts that are `awaited`.
 
         The totals also have the outcomes without an offer. A tenant has up to 65 536 offers (by category and channel) that are counted by themselves; those without an outcome for
         the longest time are in the totals alone.
@@ -6763,7 +6764,8 @@ components:
         responses: {type: integer, format: int64, description: answers that say yes or no}
         positives: {type: integer, format: int64, description: those that say yes}
         contacts: {type: integer, format: int64, description: "the sum over the channels of their impressions or responses, whichever are more. Outcomes without a channel, and the yeses of a channel without noes, are taken to belong to the contacts of other channels; there are never fewer contacts than impressions or responses"}
-        rate: {type: [number, "null"], format: double, description: "positives over contacts; null without a contact"}
+        awaited: {type: integer, format: int64, description: "the part of the contacts whose yeses are still to come, estimated from the delays between earlier impressions and their yeses; absent for 0"}
+        rate: {type: [number, "null"], format: double, description: "positives over the contacts that are not awaited; null without a contact"}
         ciLower: {type: number, format: double, description: "of the rate, Wilson's interval at 95 %; 0 to 1 without a rate"}
         ciUpper: {type: number, format: double}
         designEffect: {type: number, format: double, description: "by how much customers who return raise the variance of the rate, at least 1; the interval is that of so many times fewer outcomes"}
@@ -6789,7 +6791,8 @@ components:
         impressions: {type: integer, format: int64}
         responses: {type: integer, format: int64}
         positives: {type: integer, format: int64}
-        contacts: {type: integer, format: int64, description: "what a rate is of, as in OfferFigures"}
+        contacts: {type: integer, format: int64, description: "as in OfferFigures"}
+        awaited: {type: integer, format: int64, description: "as in OfferFigures; a rate is of the other contacts"}
     OfferChannel:
       type: object
       required: [channelId, impressions, responses, positives]

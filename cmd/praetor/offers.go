@@ -29,6 +29,9 @@ func (c *offersCommand) Run(ctx limited, env *environment, engine *client.Client
 	}
 	fmt.Fprintf(env.out, "%s to %s: %d positives of %d contacts (%d responses, %d impressions), a rate of %s (%d days before: %s)\n\n",
 		r.From, r.To, r.Total.Positives, contacts(r.Total), r.Total.Responses, r.Total.Impressions, figure(r.Total.Rate), c.Days, figure(r.Previous.Rate))
+	if n := r.Total.Awaited; n > 0 {
+		fmt.Fprintf(env.out, "Positives take time: the rates leave out %d contacts, whose positives are still to come.\n\n", n)
+	}
 	if d := r.Total.Doubts; d != nil {
 		fmt.Fprintf(env.out, "warning: %d positives without a decisionId may count twice, %d positives are not counted, %d impressions seem repeated\n\n",
 			d.RepeatedPositives, d.UncountedPositives, d.RepeatedImpressions)

@@ -115,6 +115,9 @@ type Outcome struct {
 	// Earlier has the outcomes that the decision had before this one, each kind once;
 	// set when applied, it lets every model see whether this one is its first label.
 	Earlier []OutcomeKind
+	// ByContact: the figures of offers count it on the day of its impression; set when applied. An undo
+	// needs it, as the outcome may be older than that way to count.
+	ByContact bool
 
 	// Provisional: no outcome of the decision came yet, and models that learn from silence
 	// count it as a negative until one does. Such an outcome is in no history.

@@ -16,7 +16,7 @@ import (
 //	format     1 byte   rowFormat
 //	outcome    as in the log, see command.AppendOutcome
 //	resolved   1 byte   bits 0–1: classification; bit 2: a summary follows; bit 3:
-//	                    earlier outcomes follow
+//	                    earlier outcomes follow; bit 4: Outcome.ByContact
 //	summary    impressions, positives, negatives as uvarints, last contact as a
 //	           varint; only when flagged
 //	earlier    the kinds of outcomes that the decision had before: count, then type
@@ -30,7 +30,8 @@ const (
 	classMask     = 3
 	flagBefore    = 4
 	flagEarlier   = 8
-	resolvedFlags = classMask | flagBefore | flagEarlier
+	flagByContact = 16
+	resolvedFlags = classMask | flagBefore | flagEarlier | flagByContact
 )
 
 // appendTail appends what applying an outcome added to it.
@@ -41,6 +42,9 @@ func appendTail(b []byte, o *decision.Outcome) []byte {
 	}
 	if len(o.Earlier) > 0 {
 		resolved |= flagEarlier
+	}
+	if o.ByContact {
+		resolved |= flagByContact
 	}
 	b = append(b, resolved)
 	if resolved&flagBefore != 0 {
@@ -73,7 +77,7 @@ func readRow(value string, id decision.InteractionID, o *decision.Outcome) error
 
 func readTail(r *wire.Reader, o *decision.Outcome) {
 	resolved := r.Byte()
-	o.Class = decision.Classification(resolved & classMask)
+	o.Class, o.ByContact = decision.Classification(resolved&classMask), resolved&flagByContact != 0
 	if resolved&^byte(resolvedFlags) != 0 || o.Class > decision.Negative {
 		r.Fail("unknown resolution %#x", resolved)
 		return

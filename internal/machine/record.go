@@ -7,6 +7,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/idempotency"
 	"github.com/praetor-engine/praetor/internal/labels"
+	"github.com/praetor-engine/praetor/internal/offers"
 	"github.com/praetor-engine/praetor/internal/pending"
 	"github.com/praetor-engine/praetor/internal/wire"
 )
@@ -63,7 +64,7 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 	if o.CustomerID == "" && !o.Joined || m.Erasures.HasJoined(t.ID, o, func() decision.Time { return m.silenceWindow(t, o) }) {
 		return OutcomeResult{Err: pending.ErrNoDecision(o)}
 	}
-	o.Class = class
+	o.Class, o.ByContact = class, m.Catalogue.Settings().Level >= offers.LevelDelays
 	if impression && o.Joined && m.local.Pending != nil && m.followsImpressions() {
 		m.local.Pending.Show(t.Ordinal, t.ID, o)
 	}

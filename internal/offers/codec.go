@@ -13,12 +13,13 @@ import (
 // that it keeps, the newest day, its names (id and name, by id), and its series in their
 // order: offer, category, channel, and the days, each as the distance to the one before
 // and its counts. In groupedVersion the grouped days follow the days of each series: the
-// date, a bit for each group that has outcomes, the counts of these, and with hasDoubts the doubts.
+// date, a bit for each group that has outcomes, the counts of these, with hasDoubts the doubts, and
+// with hasTiming the timing.
 // It is written only where there are groups, so that older builds read the store below Level.
 const version, groupedVersion = 1, 2
 
-// hasDoubts is the bit after those of the groups.
-const hasDoubts = 1 << groupCount
+// The bits after those of the groups.
+const hasDoubts, hasTiming = 1 << groupCount, 2 << groupCount
 
 // The encoded sizes of the smallest of each.
 const (
@@ -104,6 +105,9 @@ func (s *series) appendGroups(b []byte) []byte {
 		if d.doubts != (doubts{}) {
 			used |= hasDoubts
 		}
+		if d.timing != (timing{}) {
+			used |= hasTiming
+		}
 		b = wire.AppendUvarint(wire.AppendVarint(b, int64(d.date)), used)
 		for _, c := range &d.by {
 			if c != (Counts{}) {
@@ -112,6 +116,9 @@ func (s *series) appendGroups(b []byte) []byte {
 		}
 		if used&hasDoubts != 0 {
 			b = d.doubts.append(b)
+		}
+		if used&hasTiming != 0 {
+			b = d.timing.append(b)
 		}
 	}
 	return b
@@ -194,6 +201,9 @@ func (t *tenant) readGroups(r *wire.Reader, one *series) {
 		}
 		if used&hasDoubts != 0 {
 			d.doubts = readDoubts(r)
+		}
+		if used&hasTiming != 0 {
+			d.timing = readTiming(r)
 		}
 		one.grouped = append(one.grouped, d)
 		t.sum += d.sum(one.hash)

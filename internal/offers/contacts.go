@@ -10,7 +10,8 @@ import "github.com/praetor-engine/praetor/internal/decision"
 // tally is a sum of outcomes.
 type tally struct {
 	impressions, responses, positives uint64
-	ofChannels                        uint64 // the contacts that are surely of their channels
+	ofChannels                        uint64  // the contacts that are surely of their channels
+	awaited                           float64 // see delays.go
 }
 
 func (t *tally) add(o tally) {
@@ -18,6 +19,7 @@ func (t *tally) add(o tally) {
 	t.responses += o.responses
 	t.positives += o.positives
 	t.ofChannels += o.ofChannels
+	t.awaited += o.awaited
 }
 
 func (t tally) contacts() uint64 { return max(t.impressions, t.responses, t.ofChannels) }

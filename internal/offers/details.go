@@ -27,7 +27,7 @@ func (r *Report) Detail(offers []*Offer) {
 		}
 		basis := r.bases[one.channel]
 		for _, d := range one.between(r.From, r.To) {
-			t := basis.tally(d.Counts)
+			t := r.waiting.tally(one, d, basis)
 			tallyAt(total, one.channel).add(t)
 			if channels := own[one.offer]; channels != nil {
 				tallyAt(channels, one.channel).add(t)
@@ -53,7 +53,7 @@ func (r *Report) Detail(offers []*Offer) {
 func (s *series) between(from, to decision.Date) []day { return s.days[s.from(from):s.from(to+1)] }
 
 func (t tally) counts() api.OfferCounts {
-	return api.OfferCounts{Impressions: t.impressions, Responses: t.responses, Positives: t.positives, Contacts: t.contacts()}
+	return api.OfferCounts{Impressions: t.impressions, Responses: t.responses, Positives: t.positives, Contacts: t.contacts(), Awaited: t.waits()}
 }
 
 func tallyAt(channels map[string]*tally, id string) *tally {

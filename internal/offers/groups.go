@@ -17,7 +17,7 @@ const (
 	// are alike, but the groups are independent of each other.
 	groupCount = 32
 	noGroup    = -1
-	// maxGroupedDays bounds the days with groups of all series, 26 MiB. Beyond it the oldest go.
+	// maxGroupedDays bounds the days with groups of all series, 36 MiB. Beyond it the oldest go.
 	maxGroupedDays = 1 << 16
 	// returning is the dispersion from which customers are taken to return: two standard errors,
 	// 2·√(2/31), above that of customers who come once.
@@ -31,6 +31,7 @@ const (
 type groupedDay struct {
 	date   decision.Date
 	doubts doubts // of all groups
+	timing timing // of all groups
 	era    uint64 // see Store
 	by     [groupCount]Counts
 }
@@ -50,16 +51,17 @@ func (s *series) groupedFrom(date decision.Date) (n int, found bool) {
 }
 
 // addToGroup counts in a group, on a day of a series that nobody else reads.
-func (s *Store) addToGroup(t *tenant, one *series, date decision.Date, e entry) {
-	n, found := one.groupedFrom(date)
+func (s *Store) addToGroup(t *tenant, one *series, e entry) {
+	n, found := one.groupedFrom(e.date)
 	if !found {
-		one.grouped = slices.Insert(one.grouped, n, &groupedDay{date: date, era: s.era})
+		one.grouped = slices.Insert(one.grouped, n, &groupedDay{date: e.date, era: s.era})
 		t.sum += one.grouped[n].sum(one.hash)
 		t.grouped++
 	}
 	counts := one.grouped[n].by[e.group]
 	counts.add(e.Counts)
 	s.setGroup(t, one, n, e.group, counts, one.grouped[n].doubts.plus(e.doubts))
+	t.time(one.hash, one.grouped[n], e.slot, 1)
 	if t.grouped > s.maxGrouped {
 		s.dropOldGroups(t)
 	}
@@ -114,6 +116,9 @@ func (t *tenant) dropGroups(one *series, days int) {
 func (d *groupedDay) sum(place uint64) (sum uint64) {
 	for group := range d.by {
 		sum += d.mix(place, group)
+	}
+	for slot, n := range &d.timing {
+		sum += uint64(n) * d.mixSlot(place, slot)
 	}
 	return sum + d.mixDoubts(place)
 }

@@ -15,9 +15,10 @@ type Figures struct {
 	Impressions uint64 `json:"impressions"`
 	Responses   uint64 `json:"responses"`
 	Positives   uint64 `json:"positives"`
-	Contacts    uint64 `json:"contacts"` // see contacts.go
-	// Rate is positives per contact, null without one. CILower and CIUpper are its Wilson
-	// interval at 95 %, of Contacts / DesignEffect independent ones.
+	Contacts    uint64 `json:"contacts"`          // see contacts.go
+	Awaited     uint64 `json:"awaited,omitempty"` // of the contacts, see delays.go
+	// Rate is positives per contact that is not awaited, null without one. CILower and CIUpper are
+	// its Wilson interval at 95 %, of DesignEffect times fewer independent ones.
 	Rate    *float64 `json:"rate"`
 	CILower float64  `json:"ciLower"`
 	CIUpper float64  `json:"ciUpper"`
@@ -32,12 +33,15 @@ type Figures struct {
 // finish computes the figures from their sum.
 func (f *Figures) finish(designEffect float64) {
 	f.Impressions, f.Responses, f.Positives, f.Contacts = f.sum.impressions, f.sum.responses, f.sum.positives, f.sum.contacts()
-	if f.Contacts > 0 {
-		rate := float64(f.Positives) / float64(f.Contacts)
+	f.Awaited = f.sum.waits()
+	yeses, n, margin := float64(f.Positives), float64(f.Contacts-f.Awaited), awaitedError*float64(f.Awaited)
+	if n > 0 {
+		rate := yeses / n
 		f.Rate = &rate
 	}
 	f.DesignEffect = designEffect
-	f.CILower, f.CIUpper = learn.Wilson(float64(f.Positives)/designEffect, float64(f.Contacts)/designEffect)
+	f.CILower, _ = learn.Wilson(yeses/designEffect, (n+margin)/designEffect)
+	_, f.CIUpper = learn.Wilson(yeses/designEffect, max(n-margin, min(yeses, n))/designEffect)
 }
 
 // Day has the figures of one day.
@@ -77,6 +81,7 @@ type Report struct {
 	found                []Offer
 	series               []*series        // that the query permits
 	bases, previousBases map[string]basis // by channel
+	waiting              waiting
 }
 
 // Order is an order of offers.
@@ -115,7 +120,7 @@ func (s *Store) Report(tenantID string, q Query, now decision.Time) *Report {
 	}
 	s.mu.Unlock()
 
-	r := &Report{To: decision.DateOf(now), Days: make([]Day, q.Days)}
+	r := &Report{To: decision.DateOf(now), Days: make([]Day, q.Days), waiting: waitingOf(all, now)}
 	r.From = r.To - decision.Date(q.Days) + 1
 	for i := range r.Days {
 		r.Days[i].Date = r.To - decision.Date(i)
@@ -164,10 +169,11 @@ func (r *Report) count(one *series, places map[string]int, days int) {
 		switch {
 		case d.date > r.To:
 		case d.date >= r.From:
-			now.add(basis.tally(d.Counts))
-			r.Days[r.To-d.date].sum.add(basis.tally(d.Counts))
+			t := r.waiting.tally(one, d, basis)
+			now.add(t)
+			r.Days[r.To-d.date].sum.add(t)
 		default:
-			previous.add(previousBasis.tally(d.Counts))
+			previous.add(r.waiting.tally(one, d, previousBasis))
 		}
 	}
 	r.Total.sum.add(now)

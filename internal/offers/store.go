@@ -7,6 +7,8 @@
 // levelDoubts on the yeses to further offers of its page (doubts.go). Outcomes without an offer are
 // counted too, and so are those of offers beyond MaxSeries: in the totals alone.
 //
+// An answer counts on the day of its impression (delays.go).
+//
 // The same outcomes are counted by groups of customers, for the intervals of the rates (groups.go).
 //
 // A second store counts the variants of trials, such as experiments, in the same way.
@@ -138,20 +140,24 @@ func countsOf(o *decision.Outcome, impression bool) (c Counts) {
 // entry is what one outcome adds to its day.
 type entry struct {
 	Counts
+	date  decision.Date
 	group int
 	// These count only on a day with groups.
 	furtherYes bool
 	doubts     doubts
+	slot       int // see timing
 }
 
 func entryOf(o *decision.Outcome, impression bool, level uint8) entry {
-	e := entry{Counts: countsOf(o, impression), group: noGroup}
+	contact := contactAt(o, impression)
+	e := entry{Counts: countsOf(o, impression), date: decision.DateOf(contact), group: noGroup}
 	if level >= Level {
 		e.group = groupOf(o)
 	}
 	if level >= levelDoubts {
 		e.furtherYes, e.doubts = furtherYes(o), doubtsOf(o, impression)
 	}
+	e.slot = slotOf(o, e.grouped(), contact)
 	return e
 }
 
@@ -163,35 +169,35 @@ func (e entry) grouped() Counts {
 	return e.Counts
 }
 
-// Record counts an outcome on its own day; now is the time of the log. One of a day that
+// Record counts an outcome on the day of its contact; now is the time of the log. One of a day that
 // is not stored any more is dropped.
 func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, now decision.Time, level uint8) {
 	e := entryOf(o, impression, level)
 	if e.Counts = e.grouped(); e.Counts == (Counts{}) && e.doubts == (doubts{}) {
 		return
 	}
-	s.count(tenantID, placeOf(o, impression), decision.DateOf(decision.Time(o.At)), e, now)
+	s.count(tenantID, placeOf(o, impression), e, now)
 }
 
 // Answer counts one answer to a variant of a trial, in a store of trials.
 func (s *Store) Answer(tenantID, trial, variant string, positive bool, at, now decision.Time) {
-	s.count(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), answerOf(positive), now)
+	s.count(tenantID, place{offer: trial, category: variant}, answerOf(positive, at), now)
 }
 
 // Unanswer takes back that an answer counted.
 func (s *Store) Unanswer(tenantID, trial, variant string, positive bool, at decision.Time) {
-	s.uncount(tenantID, place{offer: trial, category: variant}, decision.DateOf(at), answerOf(positive))
+	s.uncount(tenantID, place{offer: trial, category: variant}, answerOf(positive, at))
 }
 
-func answerOf(positive bool) entry {
-	e := entry{Counts: Counts{Responses: 1}, group: noGroup}
+func answerOf(positive bool, at decision.Time) entry {
+	e := entry{Counts: Counts{Responses: 1}, date: decision.DateOf(at), group: noGroup}
 	if positive {
 		e.Positives = 1
 	}
 	return e
 }
 
-func (s *Store) count(tenantID string, at place, date decision.Date, e entry, now decision.Time) {
+func (s *Store) count(tenantID string, at place, e entry, now decision.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.tenants[tenantID]
@@ -203,11 +209,11 @@ func (s *Store) count(tenantID string, at place, date decision.Date, e entry, no
 		t.today = today
 		s.forget(t, today-keptDays+1)
 	}
-	if date < t.first || date > t.today+1 {
+	if e.date < t.first || e.date > t.today+1 {
 		return
 	}
-	if one := s.add(t, at, date, e.Counts); e.group != noGroup {
-		s.addToGroup(t, one, date, e)
+	if one := s.add(t, at, e.date, e.Counts); e.group != noGroup {
+		s.addToGroup(t, one, e)
 	}
 	if t.days > s.maxDays {
 		s.forget(t, t.cut(s.maxDays*7/8))
@@ -254,10 +260,10 @@ func (s *Store) own(t *tenant, i int) *series {
 // Undo takes an outcome back that was counted. The day stays, also without an outcome. What
 // was moved to the totals since stays there.
 func (s *Store) Undo(tenantID string, o *decision.Outcome, impression bool, level uint8) {
-	s.uncount(tenantID, placeOf(o, impression), decision.DateOf(decision.Time(o.At)), entryOf(o, impression, level))
+	s.uncount(tenantID, placeOf(o, impression), entryOf(o, impression, level))
 }
 
-func (s *Store) uncount(tenantID string, at place, date decision.Date, e entry) {
+func (s *Store) uncount(tenantID string, at place, e entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.tenants[tenantID]
@@ -269,15 +275,16 @@ func (s *Store) uncount(tenantID string, at place, date decision.Date, e entry) 
 		return
 	}
 	one := s.own(t, i)
-	n, found := one.day(date)
+	n, found := one.day(e.date)
 	if !found {
 		return
 	}
-	if n, found := one.groupedFrom(date); found && e.group != noGroup {
+	if n, found := one.groupedFrom(e.date); found && e.group != noGroup {
 		e.Counts = e.grouped()
 		counts := one.grouped[n].by[e.group]
 		counts.take(e.Counts)
 		s.setGroup(t, one, n, e.group, counts, one.grouped[n].doubts.minus(e.doubts))
+		t.time(one.hash, one.grouped[n], e.slot, -1)
 	}
 	d := &one.days[n]
 	t.sum -= d.mix(one.hash)
@@ -412,7 +419,7 @@ func (s *Store) Bytes(tenantID string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if t := s.tenants[tenantID]; t != nil {
-		return 256*len(t.series) + 16*t.days + 416*t.grouped + 128*len(t.names)
+		return 256*len(t.series) + 16*t.days + 576*t.grouped + 128*len(t.names)
 	}
 	return 0
 }

@@ -301,6 +301,27 @@ state("an offer that fell in the last days does not stand out", async ({ page, a
   assert.match(text, /\nplain\s[^]*\ngone no answer since yesterday/);
 });
 
+state("all offers lose their yeses, and no two of them are blamed alone", async ({ page, api, says }) => {
+  for (const [n, every, ago] of [[1000, 10, 3], [150, 30, 1], [150, 30, 0]]) {
+    for (const offerId of "abcd") await api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % every ? "dismiss" : "accept", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() })) });
+  }
+  await page.reload();
+  await says("today", /Needs attention\s+All offers\s+Since yesterday 3\.3\s% of 1\s200 were a yes, before it was 10\.0/, /to 3\.3\s%\. Other offers fell too\./);
+});
+
+state("an offer with slow yeses that is shown less does not stand out", async ({ page, api, says }) => {
+  for (let ago = 13; ago >= 0; ago--) {
+    const at = (days) => new Date(Date.now() - days * 86400e3).toISOString();
+    const outcomes = [["cut", ago > 6 ? 400 : 40], ["steady", 400]].flatMap(([offerId, n]) => Array.from({ length: n }, (_, i) => {
+      const o = { customerId: `${offerId}-${ago}-${i}`, offerId }, delay = i % 20 ? 2.5 : 0;
+      return [{ ...o, outcome: "impression", timestamp: at(ago) }, ...(i % 10 || delay > ago ? [] : [{ ...o, outcome: "accept", timestamp: at(ago - delay) }])];
+    }).flat());
+    await api("POST", "v1/respond/bulk", { outcomes });
+  }
+  await page.reload();
+  assert.doesNotMatch(await says("today", /of 3\s080 impressions were a yes/, /Yeses take time/, /no offer stands out/), /fell|rose|Needs attention/);
+});
+
 state("an offer whose noes get lost does not stand out", async ({ page, api, says }) => {
   const answers = (offerId, n, rate, ago) => times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() }));
   for (const of of [["loan", 200, 10, 4], ["loan", 50, 100, 0], ["card", 500, 12, 4], ["card", 500, 12, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });

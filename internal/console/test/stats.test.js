@@ -124,6 +124,17 @@ test("channels are not compared where the yeses have one of their own", () => {
   assert.deepEqual([[web, none], [web, { ...none, positives: 20 }], [web]].map(comparable), [false, true, false]);
 });
 
+test("channels are not compared where the silence has none", () => {
+  const web = { channelId: "web", responses: 500, positives: 300 }, none = { channelId: "", responses: 1500, positives: 0 };
+  assert.deepEqual([[web, none], [{ ...web, impressions: 2000 }, none], [web, { ...none, responses: 5 }], [web, { ...none, channelId: "mail" }]].map(comparable), [false, true, true, true]);
+});
+
+test("impressions whose yeses are still to come are no fall", () => {
+  const day = { contacts: 1000, responses: 100, positives: 100 }, today = { contacts: 5000, responses: 40, positives: 40 }, slow = { ...today, awaited: 4400 };
+  const found = (last) => [change([last, day, day], day).days, !!fellFrom({ ...last, contacts: 7000, positives: 240, previous: day }, last, together(4))];
+  assert.deepEqual([found(today), found(slow)], [[1, true], [0, false]]);
+});
+
 test("a loss of noes is found after it has ended, and steady days have none", (t) => {
   const draw = drawer(generator(8));
   const found = (daily, rate, lost) => Array.from({ length: 500 }, () => {

@@ -37,15 +37,25 @@ export function apart(all: { mean: number; lower: number; upper: number }[]): bo
   return Math.max(...all.map((e) => e.mean - wider * (e.mean - e.lower))) > Math.min(...all.map((e) => e.mean + wider * (e.upper - e.mean)));
 }
 
-export interface Count { responses: number; positives: number; impressions?: number; contacts?: number; designEffect?: number }
+export interface Count { responses: number; positives: number; impressions?: number; contacts?: number; awaited?: number; designEffect?: number }
 
-/** What a rate is of. The API counts the contacts of offers channel by channel; older nodes and other counts have no `contacts`. */
-export const contacts = (c: Count): number => Math.max(c.contacts ?? Math.max(c.responses, c.impressions ?? 0), 0);
+/** The API counts the contacts of offers channel by channel; older nodes and other counts have no `contacts`. */
+export const reached = (c: Count): number => c.contacts ?? Math.max(c.responses, c.impressions ?? 0);
 
-/** Wilson's interval of a count's share. Where customers return, the contacts are worth fewer independent ones. */
+/** What a rate is of: not the contacts whose yeses are still to come. */
+export const contacts = (c: Count): number => Math.max(reached(c) - (c.awaited ?? 0), 0);
+
+/** Whether a real part of the yeses is still to come. They will count on the days of their impressions. */
+export const slow = (c: Count): boolean => contacts(c) < 0.99 * reached(c);
+
+/** Wilson's interval of a count's share. Where customers return, the contacts are worth fewer independent ones.
+ *  The awaited ones are an estimate, with the error of offers/delays.go. */
 export function interval(c: Count, z = z95): [number, number] {
-  const effect = c.designEffect ?? 1;
-  return wilson(c.positives / effect, contacts(c) / effect, z);
+  const effect = c.designEffect ?? 1, n = contacts(c), margin = Math.abs(c.awaited ?? 0) / 10;
+  const of = (size: number) => wilson(c.positives / effect, Math.max(size, c.positives) / effect, z), [lower, upper] = of(n);
+  if (!margin || !n) return [lower, upper];
+  const p = Math.min(c.positives / n, 1), wider = (end: number, other: number) => Math.hypot(end - p, other - end);
+  return [Math.max(p - wider(lower, of(n + margin)[0]), 0), Math.min(p + wider(upper, of(n - margin)[1]), 1)];
 }
 
 /** Whether two shares differ by more than chance explains: Newcombe's interval of the difference,
@@ -61,7 +71,10 @@ export function differ(a: Count, b: Count, z = z95): boolean {
 
 export const share = (c: Count): number => c.positives / contacts(c);
 
-const add = (all: Count[]): Count => all.reduce((a, b) => ({ responses: a.responses + contacts(b), positives: a.positives + b.positives }), { responses: 0, positives: 0 });
+const plus = (sign: number) => (a: Count, b: Count): Count =>
+  ({ responses: reached(a) + sign * reached(b), positives: a.positives + sign * b.positives, awaited: (a.awaited ?? 0) + sign * (b.awaited ?? 0) });
+export const add = (all: Count[]): Count => all.reduce(plus(1), { responses: 0, positives: 0 });
+export const minus = (total: Count, parts: Count[]): Count => parts.reduce(plus(-1), total);
 
 /** Standard errors of a change that is looked for at every day, by somebody who looks every day. */
 const zClear = 3.5;
@@ -81,9 +94,8 @@ export function change(days: Count[], earlier: Count): { days: number; before: C
 /** What an offer had before its last days, if its share has since surely fallen to less than half.
  *  `week` includes these days. Less would not do: today's yeses may come in a batch at night. */
 export function fellFrom(week: Count & { previous: Count }, last: Count, z: number): Count | undefined {
-  const all = add([week, week.previous]);
-  const before = { responses: all.responses - contacts(last), positives: all.positives - last.positives, designEffect: week.designEffect };
-  return before.responses > 0 && interval(last, z)[1] < interval(before, z)[0] / 2 ? before : undefined;
+  const before = { ...minus(add([week, week.previous]), [last]), designEffect: week.designEffect };
+  return contacts(before) > 0 && interval(last, z)[1] < interval(before, z)[0] / 2 ? before : undefined;
 }
 
 const noes = (c: Count): Count => ({ ...c, positives: contacts(c) - c.positives });
@@ -114,22 +126,22 @@ export const missed = (offer: Count, week: Count, last: Count): boolean => offer
 /** Whether answers to an offer seem to get lost: it has no noes, or its share is surely less than half
  *  or more than twice of what it was. */
 function suspect(o: Count & { previous: Count }, z: number): boolean {
-  if (contacts(o) >= 30 && o.positives === contacts(o)) return true;
+  if (contacts(o) >= 30 && o.positives === reached(o)) return true;
   const [lower, upper] = interval(o, z), [least, most] = interval(o.previous, z);
   return upper < least / 2 || lower > most * 2;
 }
-
-const minus = (total: Count, parts: Count[]): Count =>
-  parts.reduce((a, o) => ({ positives: a.positives - o.positives, responses: contacts(a) - contacts(o) }), total);
 
 export interface Channel extends Count { channelId: string }
 type ByChannel = Count & { channels?: Channel[] };
 
 /** Whether offers are compared within channels. Not where a channel has a real part of the yeses and no no:
- *  its noes or impressions are recorded under another, so no channel's share is true. */
+ *  its noes or impressions are recorded under another, so no channel's share is true. Nor where a real part of the
+ *  contacts has no channel and no yes, unless each channel has its own impressions. */
 export function comparable(channels: Channel[]): boolean {
-  const yeses = add(channels).positives;
-  return channels.length > 1 && !channels.some((c) => c.positives === contacts(c) && c.positives > yeses / 20);
+  const all = add(channels), lacksNoes = (c: Channel) => c.positives === reached(c) && c.positives > all.positives / 20;
+  const lacksYeses = (c: Channel) => !c.channelId && !c.positives && contacts(c) > contacts(all) / 20;
+  const byAnswers = channels.some((c) => c.channelId && c.responses > (c.impressions ?? 0));
+  return channels.length > 1 && !channels.some((c) => lacksNoes(c) || (byAnswers && lacksYeses(c)));
 }
 
 /** The share of yes that the average offer would get, if it were shown in the channels of this one (indirect
@@ -208,7 +220,7 @@ export function baseline<T extends Offer>(all: Week<T>) {
     const yeses = own.reduce((sum, d, i) => sum + contacts(d) * share(contacts(days[i]) ? days[i] : total), 0);
     return [inWeek, (inWeek * yeses) / contacts(add(own)) / share(add(days)) || inWeek];
   };
-  // Days alone would mislead too: a yes counts on its own day, which may be after that of its impression. So the nearer one holds.
+  // Days alone would mislead too: a yes without a known impression counts on its own day, which may be a later one. So the nearer one holds.
   const of = (o: Offer): number => [...both(o), share(o) || 0].sort((a, b) => a - b)[1];
   /** Of the offers between the two, those that do better on their days lead. */
   const rank = (o: Offer): number => merit(o, of(o)) + merit(o, both(o)[1]) / 1000;

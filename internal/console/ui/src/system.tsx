@@ -23,7 +23,7 @@ export function System() {
   const ill = c && healthy < c.nodes.length; // then it comes first
   return (
     <div>
-      {!c && (cluster.error || !admin) ? <Answer sub={news}>{!recent ? "What changed" : `${cutOff ? "At least " : ""}${recent.length ? plural(recent.length, "change") : "No changes"} since yesterday`}</Answer> : !c ? <Waiting rows={2} /> :
+      {!c && (cluster.error || !admin) ? <Answer sub={news}>{!recent || admin ? "What changed" : `${cutOff ? "At least " : ""}${recent.length ? plural(recent.length, "change") : "No changes"} since yesterday`}</Answer> : !c ? <Waiting rows={2} /> :
         <Answer sub={news}>
           {c.leader ? `${c.leader} leads` : "No node leads, so changes wait"}, {healthy === c.nodes.length ? (healthy === 1 ? "and it is healthy" : `all ${healthy} nodes are healthy`) : `${healthy} of ${c.nodes.length} nodes are healthy`}
         </Answer>}

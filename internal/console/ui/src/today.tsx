@@ -7,7 +7,7 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { age, baseline, change, contacts, differ, fellFrom, interval, lostNoes, missed, roseFrom, share, shifted, together, withoutNew, type Channel, type Count } from "./stats";
+import { add, age, baseline, change, contacts, differ, fellFrom, interval, lostNoes, minus, missed, reached, roseFrom, share, shifted, slow, together, withoutNew, type Channel, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, resultsOf, resultsOfOptimization, type Conclusion } from "./verdict";
 
@@ -41,7 +41,7 @@ function useFalls(): Fall[] {
 function useSilent(): (offer: Offer) => boolean {
   const all = useGet<Offers>(week).data, last = useGet<Offers>(sinceYesterday).data;
   if (!all || !last || (last.pagination.hasMore && last.data.at(-1)!.responses)) return () => false; // not all with answers are listed
-  return (offer) => missed(offer, all.total, last.total) && !last.data.some((o) => same(o, offer) && o.responses);
+  return (offer) => !slow(offer) && missed(offer, all.total, last.total) && !last.data.some((o) => same(o, offer) && o.responses);
 }
 
 export function Today() {
@@ -53,7 +53,7 @@ export function Today() {
   return (
     <div>
       {offers.error && !o ? <Answer>What works, and what needs you</Answer> : !o ? <Waiting rows={2} /> : (
-        <Answer sub={<Compared {...o} />}>{o.total.responses ? `${pct(o.total.rate)} of ${counted(o.total)} ${contacts(o.total) === 1 ? "was" : "were"} a yes${winner ? `, and ${winner.name} stands out` : ""}` : "Nobody has answered for 7 days"}</Answer>
+        <Answer sub={<Compared {...o} />}>{o.total.responses ? `${pct(o.total.rate)} of ${counted(o.total)} ${reached(o.total) === 1 ? "was" : "were"} a yes${winner ? `, and ${winner.name} stands out` : ""}` : "Nobody has answered for 7 days"}</Answer>
       )}
       <div class="halves">
         <Needs />
@@ -67,7 +67,7 @@ export function Today() {
 }
 
 function counted(f: Figures): string {
-  const n = contacts(f);
+  const n = reached(f);
   return n === f.responses ? plural(n, "answer") : n === f.impressions ? plural(n, "impression") : `${num(n)} impressions and answers`;
 }
 
@@ -103,14 +103,18 @@ function Compared(all: Offers) {
   const both = useGet<Offers>(turn.days ? "v1/offers?days=14&limit=1&details=true" : null).data;
   const quiet = days.findIndex((d) => d.responses), n = contacts(total);
   const left = fresh.length ? `Without the ${fresh.length > 1 ? `${fresh.length} new offers` : `new offer ${fresh[0].name}`}, whose answers may still come, it is ${pct(share(total))}. ` : "";
-  const text = `Last 7 days, all channels. ${quiet > 1 ? `The last answer is of ${day(days[quiet].date)}. ` : ""}${left}`;
-  if (n >= 30 && total.positives === n) return <span>{text}No answer was a no: this share says nothing until noes or impressions are recorded too.</span>;
+  const late = slow(all.total) ? "Yeses take time, so the shares include those that are still expected. " : "";
+  const text = `Last 7 days, all channels. ${quiet > 1 && !late ? `The last answer is of ${day(days[quiet].date)}. ` : late}${left}`;
+  if (n >= 30 && total.positives === reached(total)) return <span>{text}No answer was a no: this share says nothing until noes or impressions are recorded too.</span>;
   if (turn.days) {
     const fell = share(turn.since) < share(turn.before), z = together(offers?.pagination.total ?? 1);
     const lost = (o: Offer) => (share(o.previous) - share(o)) * contacts(o) * (fell ? 1 : -1); // answers that make the difference
     const mix = offers && both && shifted({ ...both.total, channels: both.channels }, { ...offers.total, channels: offers.channels });
     const causes = (offers && both && !mix ? offers.data : []).filter((o) => differ(o, o.previous, z) && lost(o) > 0).sort((a, b) => lost(b) - lost(a)).slice(0, 2);
+    const rest = offers && causes.length > 0 && [minus(offers.total, causes), minus(offers.previous, causes.map((o) => o.previous))];
+    const others = rest && differ(rest[0], rest[1]) && (share(rest[0]) < share(rest[1])) === fell;
     return <span>{text}<span class="ink">Since {day(days[turn.days - 1].date)} it is {pct(share(turn.since))}, before it was {pct(share(turn.before))}{causes.length > 0 && `: ${list(causes.map((o) => `${o.name} ${fell ? "fell" : "rose"} from ${pct(share(o.previous))} to ${pct(share(o))}`))}`}.
+      {others && ` Other offers ${fell ? "fell" : "rose"} too.`}
       {mix && ` The mix of channels explains most of that: ${mix.channelId || "“no channel”"} had ${pct(mix.before)} of the answers, and ${mix.since ? pct(mix.since) : offers.channels?.[19] ? "few" : "none"} since. If that is not planned, check that its answers arrive.`}</span></span>;
   }
   if (!n) return <span>{text}The week before, {pct(previous.rate)} were a yes.</span>;
@@ -163,7 +167,7 @@ function Works() {
       </Scroll>
       {byChannel && <p class="quiet">Each offer is compared with the average of the channels where it was shown: the thin mark. So a lower share can be the better one.</p>}
       <p class="quiet">The comparison allows for the days on which an offer ran. A new offer is compared only with those that began on the same day.{shown.pagination.hasMore && " The order holds within each hundred rows."}</p>
-      {!byChannel && shown.channels?.[1] && <p class="quiet">Channels are not compared: one of them has yeses and no noes. Send the same channel with all outcomes of a decision.</p>}
+      {!byChannel && shown.channels?.[1] && <p class="quiet">Channels are not compared: yeses and noes seem to be recorded in different ones. Send the same channel with a ranking and with all its outcomes.</p>}
       {values && <p class="quiet">Enter what a yes is worth to you; it is not stored. An offer earns that times its share of yes, per 100 customers who answered or saw it.{byChannel && " Compare offers within one channel."}</p>}
       {without.length > 0 && <p class="quiet">The average leaves out {list(without.map((o) => o.name))}: there are no noes, or the share is far from last week's. Check that all answers arrive.</p>}
       <p class="quiet">The ranges are wider where the same customers answer again and again.</p>
@@ -188,7 +192,7 @@ function Rows(props: RowsProps) {
         <tr key={o.offerId + "/" + o.categoryId}>
           <th scope="row">{o.name} <small>{silent(o) ? "no answer since yesterday" : remark(o, offers, base.of(o), falls)}</small>{base.byChannel && <Channels of={o} worth={worth(o)} />}</th>
           <td class="wide quiet">{o.categoryId}</td>
-          <td class="n">{num(o.responses)}{contacts(o) > o.responses && <small> of {num(contacts(o))} shown</small>}</td>
+          <td class="n">{num(o.responses)}{reached(o) > o.responses && <small> of {num(reached(o))} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
           <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) ? "" : tone(o, offers, base.of(o))} />}
             <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, compared with ${pct(base.of(o))}`}</span></td>
@@ -245,8 +249,9 @@ function Needs() {
   const live: any[] = (optimizations.data?.optimizations ?? []).filter((o: any) => o.status === "live");
   const lifts = useGets(live.slice(0, mostResults).map((o) => resultsOfOptimization(o.id)));
   const results = useGets(checked.map((e) => resultsOf(e.id)));
-  const lately = useGet(sinceYesterday), falls = useFalls();
+  const all = useGet<Offers>(week).data, lately = useGet<Offers>(sinceYesterday), falls = useFalls();
   const needs = [false, true].flatMap((ofNoes) => ofFalls(falls.filter((f) => f.ofNoes === ofNoes)));
+  if (!needs.length && all && lately.data) needs.push(...ofTotal(all, lately.data));
   const members: any[] = (families.data ?? []).flatMap((f) => f.members.map((m: any) => ({ ...m, family: f.family })));
   const names = new Map<string, string>(members.map((m) => [m.modelId, members.some((o) => o.name === m.name && o.modelId !== m.modelId) ? `${m.name} (${m.family})` : m.name]));
   const later = (alerts.data ?? []).filter((a) => !due(a));
@@ -276,14 +281,23 @@ function Needs() {
   );
 }
 
+const sinceAndBefore = (since: Count, before: Count): string => `Since yesterday ${pct(share(since))} of ${num(reached(since))} were a yes, before it was ${pct(share(before))}.`;
+
 /** One entry for all: a broken feed makes many offers fall. */
 function ofFalls(falls: Fall[]): Need[] {
   if (!falls.length) return [];
   const { offer, before, since, ofNoes } = falls[0], many = falls.length > 1;
   return [{
     mark: "warning", title: falls.length > 3 ? plural(falls.length, "offer") : list(falls.map((f) => f.offer.name)),
-    text: `Since yesterday ${pct(share(since))} of ${num(contacts(since))} were a yes, before it was ${pct(share(before))}.${many ? ` The figures are of ${offer.name}.` : ""} Check that ${ofNoes ? "its noes or impressions arrive" : "the offer works and that its yeses arrive"}.`,
+    text: `${sinceAndBefore(since, before)}${many ? ` The figures are of ${offer.name}.` : ""} Check that ${ofNoes ? "its noes or impressions arrive" : "the offer works and that its yeses arrive"}.`,
   }];
+}
+
+/** Each offer may have too few answers to show a fall that all have together. New offers are left out. */
+function ofTotal(all: Offers, last: Offers): Need[] {
+  const { total, days } = withoutNew(all), since = { ...add(days.slice(0, 2)), designEffect: last.total.designEffect };
+  const before = fellFrom({ ...total, previous: all.previous }, since, together(1));
+  return before ? [{ mark: "warning", title: "All offers", text: `${sinceAndBefore(since, before)} Check that the yeses arrive.` }] : [];
 }
 
 function ofAlerts(alerts: any[], names: Map<string, string>): Need {

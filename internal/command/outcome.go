@@ -127,20 +127,21 @@ func AppendOutcome(b []byte, o *decision.Outcome) []byte {
 }
 
 // appendOriginal appends index and place of the id as uvarints, model, offer, category and channel, the
-// class as a byte, the summary, and the earlier kinds.
+// class and ByContact as a byte each, the summary, and the earlier kinds.
 func appendOriginal(b []byte, o *decision.Original) []byte {
 	b = wire.AppendUvarint(wire.AppendUvarint(b, o.ID.Index), uint64(o.ID.Seq))
 	for _, s := range [...]string{o.ModelID, o.OfferID, o.CategoryID, o.ChannelID} {
 		b = wire.AppendString(b, s)
 	}
-	return AppendKinds(AppendSummary(append(b, byte(o.Class)), &o.Before), o.Earlier)
+	b = wire.AppendBool(append(b, byte(o.Class)), o.ByContact)
+	return AppendKinds(AppendSummary(b, &o.Before), o.Earlier)
 }
 
 func readOriginal(r *wire.Reader) *decision.Original {
 	return &decision.Original{
 		ID:      decision.InteractionID{Index: r.Uvarint(), Seq: uint32(r.Uvarint())},
 		ModelID: r.String(), OfferID: r.String(), CategoryID: r.String(), ChannelID: r.String(),
-		Class: decision.Classification(r.Byte()), Before: ReadSummary(r), Earlier: ReadKinds(r),
+		Class: decision.Classification(r.Byte()), ByContact: r.Bool(), Before: ReadSummary(r), Earlier: ReadKinds(r),
 	}
 }
 

@@ -35,7 +35,7 @@ func TestOutcomeRoundTrip(t *testing.T) {
 	unassigned.Unassigned = true
 	rejoin := unassigned
 	rejoin.Original = &decision.Original{
-		ID: decision.InteractionID{Index: 7, Seq: 1}, ModelID: "m", OfferID: "o", CategoryID: "c", ChannelID: "web", Class: decision.Positive,
+		ID: decision.InteractionID{Index: 7, Seq: 1}, ModelID: "m", OfferID: "o", CategoryID: "c", ChannelID: "web", Class: decision.Positive, ByContact: true,
 		Before: decision.Summary{Impressions: 1, LastContactAt: 5}, Earlier: []decision.OutcomeKind{{Type: "impression"}},
 	}
 	elsewhere := rejoin

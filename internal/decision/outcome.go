@@ -134,6 +134,7 @@ type Original struct {
 	ID                                      InteractionID
 	ModelID, OfferID, CategoryID, ChannelID string // as the client sent them
 	Class                                   Classification
+	ByContact                               bool
 	Before                                  Summary
 	Earlier                                 []OutcomeKind
 }
@@ -142,7 +143,7 @@ type Original struct {
 func (o *Outcome) AsRecorded() Outcome {
 	r := o.Original
 	return Outcome{
-		ID: r.ID, Type: o.Type, Class: r.Class, At: o.At, CustomerID: o.CustomerID, DecisionID: o.DecisionID, Family: o.Family,
+		ID: r.ID, Type: o.Type, Class: r.Class, ByContact: r.ByContact, At: o.At, CustomerID: o.CustomerID, DecisionID: o.DecisionID, Family: o.Family,
 		ModelID: r.ModelID, OfferID: r.OfferID, CategoryID: r.CategoryID, ChannelID: r.ChannelID, Before: r.Before, Earlier: r.Earlier,
 	}
 }

@@ -41,6 +41,9 @@ func (n *node) beforeGap() *gap {
 		if i%2 == 0 {
 			o.ModelID = g.silent.ID
 		}
+		if i%3 == 0 {
+			o.ChannelID = "app" // it counts in the channel of its decision
+		}
 		if i < 60 {
 			g.accepts = append(g.accepts, o)
 		}
@@ -185,5 +188,26 @@ func TestARejoinHasTheFeaturesOfItsDecision(t *testing.T) {
 	var metrics learn.Metrics
 	if source.Describe(&metrics); err != nil || rows != 1 || metrics.Unjoined != 1 {
 		t.Errorf("got %d rows, %d left out, %v; want 1 and 1", rows, metrics.Unjoined, err)
+	}
+}
+
+// An answer counts on the day of its impression. Its rejoin takes it back there.
+func TestARejoinOfTheNextDayCountsOnce(t *testing.T) {
+	t.Parallel()
+	const day = 24 * oneHour
+	n := fresh(t, quick)
+	m := n.model("m", decision.ThompsonBandit, "learningConfig", `{"reward":{"silence":"negative","window":"72h"}}`)
+	shown := outcome("impression", "c", travel.ID)
+	shown.DecisionID = strings.Clone(n.answer(scoring.Request{ModelID: m.ID, DecisionID: n.decisionID(), CustomerID: "c", Offers: []scoring.Offer{travel}}).DecisionID)
+	accept := shown
+	accept.Type, accept.At = "accept", int64(now()+day)
+	n.record(shown)
+	n.recordUnjoined(accept)
+	until(t, n.ctx, func() bool {
+		n.Outcomes.RecordSilence(n.ctx, now()+4*day)
+		return n.local.pending.Stats().Decisions == 0
+	})
+	if got := must(n.Monitoring.Offers(n.tenant, offers.Query{Days: 7}, core.Page{Limit: 1}, now()+day)).Report.Total; got.Positives != 1 || got.Impressions != 1 {
+		t.Errorf("the offer has %d positives of %d impressions, want 1 of 1", got.Positives, got.Impressions)
 	}
 }

@@ -128,11 +128,7 @@ func (s *Outcomes) take(q *search, by *core.Principal, running *keyExperiments) 
 	case q.best.Ambiguous:
 		return errAmbiguous
 	default:
-		o, m := q.outcome, &q.best
-		complete(o, m)
-		if o.ChannelID != m.ChannelID && (m.ChannelID != "" || m.Counted != nil || s.Machine.Directory.SilentFamilies().Has(by.TenantID, m.Family)) {
-			o.OtherChannel, o.DecidedChannel = true, m.ChannelID
-		}
+		s.complete(by.TenantID, q.outcome, &q.best)
 	}
 	return nil
 }
@@ -157,7 +153,7 @@ func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome) strin
 }
 
 // complete fills in what the outcome does not say itself.
-func complete(o *decision.Outcome, m *pending.Match) {
+func (s *Outcomes) complete(tenantID string, o *decision.Outcome, m *pending.Match) {
 	o.Joined, o.Counted, o.Seen, o.Unassigned = true, m.Counted, m.Seen, m.ExperimentID == ""
 	if _, known := o.DecidedAt(); !known {
 		o.Decided = m.At
@@ -166,6 +162,9 @@ func complete(o *decision.Outcome, m *pending.Match) {
 	setMissing(&o.OfferID, m.OfferID)
 	setMissing(&o.CategoryID, m.CategoryID)
 	setMissing(&o.ChannelID, m.ChannelID)
+	if o.ChannelID != m.ChannelID && (m.ChannelID != "" || m.Counted != nil || s.Machine.Directory.SilentFamilies().Has(tenantID, m.Family)) {
+		o.OtherChannel, o.DecidedChannel = true, m.ChannelID
+	}
 	if setMissing(&o.ModelID, m.ModelID); o.ModelID == m.ModelID {
 		o.Family = m.Family
 	}

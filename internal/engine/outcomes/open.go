@@ -48,7 +48,7 @@ func (s *Outcomes) OpenSilence(ctx context.Context, src *core.Source) (core.Sile
 	if err := s.Barrier(ctx); err != nil { // for the losses that the nodes have reported
 		return nil, fmt.Errorf("the node could not catch up with the log (%w)", err)
 	}
-	return openSilence{all}, nil
+	return openSilence{all, s}, nil
 }
 
 func (s *Outcomes) askSilent(ctx context.Context, member string, question []byte) ([]byte, error) {
@@ -59,13 +59,16 @@ func (s *Outcomes) askSilent(ctx context.Context, member string, question []byte
 }
 
 // openSilence implements core.Silence.
-type openSilence struct{ *pending.Silent }
+type openSilence struct {
+	*pending.Silent
+	outcomes *Outcomes
+}
 
 func (s openSilence) Each(f func(*decision.Outcome) error) error {
 	var o decision.Outcome
 	return s.Silent.Each(func(m *pending.Match) error {
 		o = decision.Outcome{Type: decision.NoResponse, Class: decision.Neutral, DecisionID: m.ID, At: int64(m.At)}
-		complete(&o, m)
+		s.outcomes.complete(s.TenantID, &o, m)
 		return f(&o)
 	})
 }

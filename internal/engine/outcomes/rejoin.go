@@ -85,7 +85,8 @@ func rejoinOf(recorded *decision.Outcome) decision.Outcome {
 	o := *recorded
 	o.IdempotencyKey = ""
 	o.Original = &decision.Original{
-		ID: o.ID, ModelID: o.ModelID, OfferID: o.OfferID, CategoryID: o.CategoryID, ChannelID: o.ChannelID, Class: o.Class, Before: o.Before, Earlier: o.Earlier,
+		ID: o.ID, ModelID: o.ModelID, OfferID: o.OfferID, CategoryID: o.CategoryID, ChannelID: o.ChannelID,
+		Class: o.Class, ByContact: o.ByContact, Before: o.Before, Earlier: o.Earlier,
 	}
 	return o
 }

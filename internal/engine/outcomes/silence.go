@@ -80,7 +80,7 @@ func (s *Outcomes) proposeJoined(ctx context.Context, decisions []pending.Match,
 		for k, i := range places {
 			o := outcomeOf(i)
 			o.DecisionID = decisions[i].ID
-			complete(&o, &decisions[i])
+			s.complete(id, &o, &decisions[i])
 			outcomes[k].Outcome = o
 		}
 		w := core.Write{Principal: core.Principal{TenantID: id}}

@@ -201,13 +201,14 @@ func TestARejoinOfTheNextDayCountsOnce(t *testing.T) {
 	shown.DecisionID = strings.Clone(n.answer(scoring.Request{ModelID: m.ID, DecisionID: n.decisionID(), CustomerID: "c", Offers: []scoring.Offer{travel}}).DecisionID)
 	accept := shown
 	accept.Type, accept.At = "accept", int64(now()+day)
-	n.record(shown)
+	n.record(shown, outcome("impression", "d", travel.ID))
+	n.Outcomes.RecordSilence(n.ctx, now()) // a new node looks for outcomes from here on
 	n.recordUnjoined(accept)
 	until(t, n.ctx, func() bool {
 		n.Outcomes.RecordSilence(n.ctx, now()+4*day)
 		return n.local.pending.Stats().Decisions == 0
 	})
-	if got := must(n.Monitoring.Offers(n.tenant, offers.Query{Days: 7}, core.Page{Limit: 1}, now()+day)).Report.Total; got.Positives != 1 || got.Impressions != 1 {
-		t.Errorf("the offer has %d positives of %d impressions, want 1 of 1", got.Positives, got.Impressions)
+	if got := must(n.Monitoring.Offers(n.tenant, offers.Query{Days: 7}, core.Page{Limit: 1}, now()+day)).Report.Total; got.Positives != 1 || got.Impressions != 2 {
+		t.Errorf("the offer has %d positives of %d impressions, want 1 of 2", got.Positives, got.Impressions)
 	}
 }

@@ -122,3 +122,32 @@ func TestAnExperimentWhileANodeStaysAway(t *testing.T) {
 	n.Outcomes.RecordSilence(n.ctx, later)
 	check("at the end", 30, 300)
 }
+
+// Answers to the lost decisions go on after the crash. A client's id does not show that its decision was lost.
+func TestTrainingLeavesOutAnswersAfterACrash(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, quick).naming(true)
+	m := n.model("m", decision.ContextualBandit)
+	n.everyTenthAccepts(m, 100, now())
+	n = n.killed(t).naming(true)
+	var late []machine.OutcomeInput
+	for i := range 30 {
+		o := outcome("accept", fmt.Sprint("c", i), travel.ID)
+		o.DecisionID, o.ModelID, o.At = n.decisionID(), m.ID, int64(now()+60_000)
+		late = append(late, o)
+	}
+	n.record(late...)
+	n.Outcomes.RecordSilence(n.ctx, now())
+	n.wantOnlyNewRows(m, now()+3000)
+}
+
+// The history has the acceptances of a node that is away, and gets their silence when it is back.
+func TestTrainingWhileANodeIsAway(t *testing.T) {
+	t.Parallel()
+	n, away, m := decidedAtAFollower(t)
+	absences := outcomes.NewAbsences(n.Outcomes)
+	absences.Look(n.ctx, now())
+	away.stop()
+	absences.Look(n.ctx, now()+60_000)
+	n.wantOnlyNewRows(m, now()+3000)
+}

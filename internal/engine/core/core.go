@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -14,6 +15,7 @@ import (
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/part/loss"
 	"github.com/praetor-engine/praetor/internal/part"
 )
 
@@ -30,7 +32,20 @@ type Core struct {
 	Credentials *Credentials
 	// Background is work that the node waits for when it closes.
 	Background sync.WaitGroup
+
+	absent atomic.Pointer[[]loss.Loss]
 }
+
+// Absent returns the members that are away, each as the loss that it would be if it never came back.
+func (c *Core) Absent() []loss.Loss {
+	if all := c.absent.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// SetAbsent sets what Absent returns.
+func (c *Core) SetAbsent(all []loss.Loss) { c.absent.Store(&all) }
 
 // Ready is nil when the node can take writes: it is Serving and knows a leader.
 func (c *Core) Ready() error {

@@ -26,6 +26,8 @@ type Source struct {
 	// At is when the training began. Where silence is a negative it learns the decisions
 	// whose reward window is over: of the others the successes alone are known. 0: of all. See also TakeOpen.
 	At decision.Time
+	// Absent are the members that are away (Core.Absent). Their silence is not in the history yet.
+	Absent []loss.Loss
 	// Outcomes gives others than the history; nil: the history's.
 	Outcomes func(ctx context.Context, f func(*decision.Outcome) error) error
 	// ByCustomer holds out whole customers.
@@ -175,10 +177,10 @@ func (s *Source) Pasts(ctx context.Context) (*learn.Pasts, error) {
 	return found, err
 }
 
-// incomplete returns whether an outcome's decision is still open, and whether it was open when its node crashed.
+// incomplete returns whether an outcome's decision is still open, and whether it was open when its node crashed or went away.
 // Of such decisions the history has the answers and not the silence.
 func (s *Source) incomplete(windowOf func(*decision.Outcome) decision.Time) (isOpen, isLost func(*decision.Outcome) bool) {
-	losses := machine.Part[*loss.List](&s.Machine.Directory).Of(s.TenantID)
+	losses := slices.Concat(machine.Part[*loss.List](&s.Machine.Directory).Of(s.TenantID), s.Absent)
 	isOpen = func(o *decision.Outcome) bool {
 		if !s.Spec.Reward.Silence || s.At == 0 {
 			return false
@@ -187,7 +189,13 @@ func (s *Source) incomplete(windowOf func(*decision.Outcome) decision.Time) (isO
 		return ok && at+windowOf(o) > s.At
 	}
 	isLost = func(o *decision.Outcome) bool {
-		return len(losses) > 0 && s.Spec.Reward.Silence && o.Joined && loss.Has(losses, o, windowOf(o))
+		switch {
+		case len(losses) == 0 || !s.Spec.Reward.Silence:
+			return false
+		case o.Joined:
+			return loss.Has(losses, o, windowOf(o))
+		}
+		return o.MayRejoin() && loss.Follows(losses, decision.Time(o.At), windowOf(o))
 	}
 	return isOpen, isLost
 }

@@ -50,6 +50,7 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 	if !s.Machine.Directory.SilentFamilies().Any() {
 		clear(a.nodes)
 		s.seen.Store(nil)
+		s.SetAbsent(nil)
 		return
 	}
 	if s.Node.Serving() != nil { // it may still apply removals of long ago
@@ -73,6 +74,7 @@ func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 	s, present := a.outcomes, map[member]bool{}
 	question := pending.AppendQuestions([]byte{AskDecisions}, 0, "", nil)
 	status, seen := s.Node.Status(), map[string]decision.Time{}
+	var absent []loss.Loss
 	for _, m := range status.Members {
 		data := status.Marks[m.ID].Data
 		if m.ID == s.NodeID || !data.Known() {
@@ -85,9 +87,12 @@ func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 		} else if a.nodes[node] == nil {
 			a.nodes[node] = &presence{seen: now}
 		}
-		seen[m.ID] = a.nodes[node].seen
+		if seen[m.ID] = a.nodes[node].seen; now-seen[m.ID] >= minAbsence {
+			absent = append(absent, loss.Loss{Node: decision.NodeNumber(m.ID), Through: seen[m.ID] - loss.Lag/2, Started: now})
+		}
 	}
 	s.seen.Store(&seen)
+	s.SetAbsent(absent)
 	return present
 }
 

@@ -40,7 +40,7 @@ func (s *Registry) recall(ctx context.Context, h *command.Header, c *command.Cre
 		return nil
 	}
 	through := s.Machine.History.Applied()
-	src := &core.Source{Machine: s.Machine, TenantID: tenant, Ordinal: t.Ordinal, ModelID: c.ID, Spec: &spec, Through: through}
+	src := &core.Source{Machine: s.Machine, TenantID: tenant, Ordinal: t.Ordinal, ModelID: c.ID, Spec: &spec, Through: through, Absent: s.Absent()}
 	if recorded > maxRecalled {
 		src.After = through - uint64(float64(through)*maxRecalled/float64(recorded))
 	}

@@ -67,7 +67,7 @@ func (s *Training) Predictors(ctx context.Context, tenant, id string, o Predicto
 		fraction = maxReportRows / float64(n)
 	}
 	now := decision.TimeOf(s.Clock())
-	src := &SampledSource{core.Source{Machine: s.Machine, TenantID: mr.TenantID, Ordinal: mr.Ordinal, ModelID: id, Spec: &spec, Through: s.Machine.History.Applied(), At: now, AnyOrder: true}, fraction}
+	src := &SampledSource{core.Source{Machine: s.Machine, TenantID: mr.TenantID, Ordinal: mr.Ordinal, ModelID: id, Spec: &spec, Through: s.Machine.History.Applied(), At: now, Absent: s.Absent(), AnyOrder: true}, fraction}
 	report, err := predictors.Measure(ctx, src, predictors.Options{
 		Spec: &spec, TrainedAt: rec.StateTrainedAt(), Now: now,
 		Bins: o.Bins, Categories: o.Categories, MaxPredictors: o.MaxPredictors,

@@ -122,7 +122,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		return err
 	}
 	through := s.Machine.History.Applied()
-	src := &core.Source{Machine: s.Machine, TenantID: mr.TenantID, Ordinal: mr.Ordinal, ModelID: mr.ID, Spec: &spec, Through: through, At: decision.TimeOf(s.Clock())}
+	src := &core.Source{Machine: s.Machine, TenantID: mr.TenantID, Ordinal: mr.Ordinal, ModelID: mr.ID, Spec: &spec, Through: through, At: decision.TimeOf(s.Clock()), Absent: s.Absent()}
 	var data learn.Source = src
 	if on != nil {
 		from, err := s.lakes.Outcomes(ctx, mr.TenantID, *on)

@@ -71,6 +71,12 @@ func Has(all []Loss, o *decision.Outcome, window decision.Time) bool {
 	return slices.ContainsFunc(all, func(l Loss) bool { return at+window > l.Through && at <= min(l.Through+Lag, l.Started) })
 }
 
+// Follows reports whether an outcome at a time may answer a decision that one of the losses took. It is
+// for outcomes without their decision: a client's id does not show where and when that was made.
+func Follows(all []Loss, at, window decision.Time) bool {
+	return slices.ContainsFunc(all, func(l Loss) bool { return at > l.Through && at <= min(l.Through+Lag, l.Started)+window })
+}
+
 // List has the losses of a cluster.
 type List struct {
 	all       []Loss // immutable, replaced whole

@@ -26,9 +26,8 @@ const (
 	maxDelay = 14 * hours * hour
 	// delayDays is of how many days the delays are estimated.
 	delayDays = 28
-	// priorYeses is the weight that an estimate gives to that of the whole: the offer's for a channel,
-	// the tenant's for an offer, and no delay for the tenant.
-	priorYeses = 10
+	// priorYeses is how many yeses without a delay an estimate begins with.
+	priorYeses = 2
 	// awaitedError is the relative error of the awaited impressions that intervals allow for. Hours and
 	// classes of delays are coarse, so it does not shrink with more outcomes.
 	awaitedError = 0.1
@@ -46,21 +45,15 @@ type timing [hours + len(delays)]uint32
 // noSlot is the place in a timing of an outcome that has none.
 const noSlot = -1
 
-// contactAt returns the time for which an outcome counts. Nothing remembers when a decision had its
-// impression, so that is taken to be the customer's last contact with the offer.
+// contactAt returns the time for which an outcome counts: that of its decision's impression, if there was one.
+// Nothing remembers when that was, so it is taken to be the customer's last contact with the offer.
 func contactAt(o *decision.Outcome, impression bool) decision.Time {
-	at, before := decision.Time(o.At), &o.Before
-	if !o.ByContact || impression || o.Class == decision.Neutral {
+	at := decision.Time(o.At)
+	if !o.ByContact || impression || o.Class == decision.Neutral || !shown(o) {
 		return at
 	}
-	contact := decision.Time(before.LastContactAt)
 	decided, _ := o.DecidedAt()
-	switch {
-	case shown(o):
-		contact = max(contact, decided) // an anonymous customer has no last contact
-	case before.Impressions <= before.Positives+before.Negatives || contact < decided:
-		return at // no impression waits for this answer
-	}
+	contact := max(decision.Time(o.Before.LastContactAt), decided) // an anonymous customer has no last contact
 	if contact > at || at-contact > maxDelay {
 		return at
 	}
@@ -120,29 +113,24 @@ func readTiming(r *wire.Reader) (t timing) {
 	return t
 }
 
-// ladder has, for each class of delays, the yeses in it and those up to its end. It has only the days that
-// are old enough to have all yeses of the class. This is the chain ladder of insurers (T. Mack, ASTIN
-// Bulletin 23, 1993).
-type ladder [len(delays)]struct{ in, upTo float64 }
-
-func (l *ladder) add(days []*groupedDay, now decision.Time) {
-	for _, d := range days {
-		upTo, age := 0.0, now-startOf(d.date+1)
-		for class := 0; class < len(delays) && delays[class] <= age; class++ {
-			n := float64(d.timing[hours+class])
-			upTo += n
-			l[class].in += n
-			l[class].upTo += upTo
-		}
-	}
-}
-
 // curve has, for each class of delays, its part of the yeses up to its end. The zero value is no delay.
 type curve [len(delays)]float64
 
-func (l *ladder) curve(whole curve) (c curve) {
+// curveOf estimates each class from the days that are old enough to have all its yeses. This is the chain
+// ladder of insurers (T. Mack, ASTIN Bulletin 23, 1993).
+func curveOf(days []*groupedDay, now decision.Time) (c curve) {
+	var in, upTo curve
+	for _, d := range days {
+		sum, age := 0.0, now-startOf(d.date+1)
+		for class := 0; class < len(delays) && delays[class] <= age; class++ {
+			n := float64(d.timing[hours+class])
+			sum += n
+			in[class] += n
+			upTo[class] += sum
+		}
+	}
 	for class := 1; class < len(c); class++ {
-		c[class] = (l[class].in + priorYeses*whole[class]) / (l[class].upTo + priorYeses)
+		c[class] = in[class] / (upTo[class] + priorYeses)
 	}
 	return c
 }
@@ -176,37 +164,19 @@ type seriesDay struct {
 	date   decision.Date
 }
 
-// waitingOf estimates the awaited impressions of a tenant's series.
+// waitingOf estimates the awaited impressions of a tenant's series, each by its own delays. Those of
+// other offers would raise the rate of a new offer with quick answers many times over.
 func waitingOf(all []*series, now decision.Time) waiting {
 	first := firstTimed(all, decision.DateOf(now)-delayDays)
-	byOffer := map[string][]*series{}
-	var ofTenant ladder
-	for _, one := range all {
-		ofTenant.add(one.groupedSince(first), now)
-	}
-	whole := ofTenant.curve(curve{})
-	if whole == (curve{}) {
-		return nil
-	}
-	for _, one := range all {
-		if len(one.groupedSince(first)) > 0 {
-			byOffer[one.offer] = append(byOffer[one.offer], one)
-		}
-	}
 	w := waiting{}
-	for _, own := range byOffer {
-		var ofOffer ladder
-		for _, one := range own {
-			ofOffer.add(one.groupedSince(first), now)
+	for _, one := range all {
+		c := curveOf(one.groupedSince(first), now)
+		if c == (curve{}) {
+			continue
 		}
-		for _, one := range own {
-			var l ladder
-			l.add(one.groupedSince(first), now)
-			c := l.curve(ofOffer.curve(whole))
-			for _, d := range one.groupedSince(decision.DateOf(now - maxDelay)) {
-				if n := c.awaited(d, now); n > 0 {
-					w[seriesDay{one, d.date}] = n
-				}
+		for _, d := range one.groupedSince(decision.DateOf(now - maxDelay)) {
+			if n := c.awaited(d, now); n > 0 {
+				w[seriesDay{one, d.date}] = n
 			}
 		}
 	}
@@ -238,7 +208,14 @@ func (w waiting) tally(one *series, d day, b basis) tally {
 	return t
 }
 
-// waits returns the awaited impressions. They leave a contact for each yes, and one at least.
+// waits returns the awaited impressions. They leave one contact at least, and the rate stays below
+// what it would be if every contact without a response became a yes.
 func (t tally) waits() uint64 {
-	return min(uint64(math.Round(t.awaited)), t.contacts()-min(t.contacts(), max(t.positives, 1)))
+	n := t.contacts()
+	open := n - min(n, t.responses)
+	if open == 0 {
+		return 0
+	}
+	left := max(math.Ceil(float64(t.positives)*float64(n)/float64(t.positives+open)), 1)
+	return min(uint64(math.Round(t.awaited)), n-min(n, uint64(left)))
 }

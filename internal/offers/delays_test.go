@@ -29,6 +29,17 @@ func since(hours, volume int) func(int) int {
 	}
 }
 
+func newSince(hours, volume int) func(int) int {
+	return func(ago int) int {
+		if ago < hours {
+			return volume
+		}
+		return 0
+	}
+}
+
+var impression = []decision.OutcomeKind{{Type: "impression"}}
+
 func weekly(hour int) func(int) int {
 	return func(ago int) int {
 		if ago%168 == hour {
@@ -47,7 +58,7 @@ func play(rng *rand.Rand, now decision.Time, byContact bool, all []campaign) *St
 				at := int64(now) - int64((float64(ago)+rng.Float64())*float64(hour))
 				o := decision.Outcome{OfferID: strconv.Itoa(i), CustomerID: strconv.Itoa(rng.Int()), At: at, ByContact: byContact}
 				s.Record("t", &o, true, now, LevelDelays)
-				o.Class, o.Before = decision.Positive, decision.Summary{Impressions: 1, LastContactAt: at}
+				o.Class, o.Before, o.Earlier = decision.Positive, decision.Summary{Impressions: 1, LastContactAt: at}, impression
 				if o.At += int64(c.delay * rng.ExpFloat64() * float64(hour)); rng.Float64() < c.rate && o.At <= int64(now) {
 					s.Record("t", &o, false, now, LevelDelays)
 				}
@@ -63,8 +74,8 @@ func TestRatesDoNotDependOnVolumeOrDelay(t *testing.T) {
 	if err != nil {
 		runs = 10
 	}
-	names := []string{"steady", "cut to a tenth", "pushed fivefold", "weekly mailing", "without delay"}
-	all := []campaign{{0.1, 36, steady}, {0.08, 36, since(144, 1)}, {0.13, 36, since(36, 60)}, {0.1, 36, weekly(30)}, {0.1, 0, steady}}
+	names := []string{"steady", "cut to a tenth", "pushed fivefold", "weekly mailing", "without delay", "new and without delay"}
+	all := []campaign{{0.1, 36, steady}, {0.08, 36, since(144, 1)}, {0.13, 36, since(36, 60)}, {0.1, 36, weekly(30)}, {0.1, 0, steady}, {0.1, 0, newSince(12, 100)}}
 	rng := rand.New(rand.NewPCG(5, 1))
 	for _, byContact := range []bool{true, false} {
 		mean, covered := make([]float64, len(all)), make([]float64, len(all))
@@ -87,7 +98,6 @@ func TestRatesDoNotDependOnVolumeOrDelay(t *testing.T) {
 
 func TestTheTimeOfAContact(t *testing.T) {
 	const at, last, decided = start, start - dayMs, start - 2*dayMs
-	impression := []decision.OutcomeKind{{Type: "impression"}}
 	before := func(impressions, positives uint32, at decision.Time) decision.Summary {
 		return decision.Summary{Impressions: impressions, Positives: positives, LastContactAt: int64(at)}
 	}
@@ -95,17 +105,24 @@ func TestTheTimeOfAContact(t *testing.T) {
 		decision.Outcome
 		want decision.Time
 	}{
-		"an impression waits":           {decision.Outcome{Before: before(1, 0, last)}, last},
-		"all are answered":              {decision.Outcome{Before: before(1, 1, last)}, at},
 		"its decision had one":          {decision.Outcome{Before: before(2, 2, last), Earlier: impression}, last},
+		"another decision had one":      {decision.Outcome{Before: before(1, 0, last)}, at},
 		"an anonymous customer":         {decision.Outcome{Joined: true, Decided: decided, Earlier: impression}, decided},
-		"it is before the decision":     {decision.Outcome{Joined: true, Decided: last, Before: before(1, 0, decided)}, at},
-		"it is too old":                 {decision.Outcome{Before: before(1, 0, at-maxDelay-1)}, at},
-		"an import brought a later one": {decision.Outcome{Before: before(1, 0, at+1)}, at},
+		"it is too old":                 {decision.Outcome{Before: before(1, 0, at-maxDelay-1), Earlier: impression}, at},
+		"an import brought a later one": {decision.Outcome{Before: before(1, 0, at+1), Earlier: impression}, at},
 	} {
 		c.Class, c.At, c.ByContact = decision.Positive, int64(at), true
 		if got := contactAt(&c.Outcome, false); got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+// Whatever earlier delays say, only an impression without an answer can still become a yes.
+func TestAnsweredImpressionsBoundTheRate(t *testing.T) {
+	for responses, want := range map[uint64]uint64{400: 0, 360: 200, 40: 300} {
+		if got := (tally{impressions: 400, responses: responses, positives: 40, awaited: 300}).waits(); got != want {
+			t.Errorf("40 yeses and %d responses of 400: %d are awaited, want %d", responses, got, want)
 		}
 	}
 }
@@ -116,7 +133,7 @@ func TestDelaysAreRestoredAndUndone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	yes := decision.Outcome{OfferID: "0", CustomerID: "c", Class: decision.Positive, At: int64(start), ByContact: true, Before: decision.Summary{Impressions: 1, LastContactAt: int64(start - dayMs)}}
+	yes := decision.Outcome{OfferID: "0", CustomerID: "c", Class: decision.Positive, At: int64(start), ByContact: true, Earlier: impression, Before: decision.Summary{Impressions: 1, LastContactAt: int64(start - dayMs)}}
 	s.Record("t", &yes, false, start, LevelDelays)
 	s.Undo("t", &yes, false, LevelDelays)
 	got, _ := json.Marshal(restored.Report("t", Query{Days: 7}, start))

@@ -14,6 +14,7 @@ func TestAYesCountsOnTheDayOfItsImpressionFromItsLevelOn(t *testing.T) {
 		l := atLevel(t, level)
 		shown, yes := outcome("impression", "c", "o"), outcome("accept", "c", "o")
 		shown.At, yes.At, yes.ImportID = at-2*day, at, "july"
+		shown.DecisionID, yes.DecisionID = "d", "d"
 		l.apply(recordCommand(shown, yes))
 		if got := l.m.Offers.Report("t1", offers.Query{Days: 7}, at).Days[daysAgo].Positives; got != 1 {
 			t.Errorf("level %d: got %d yeses %d days ago, want 1", level, got, daysAgo)

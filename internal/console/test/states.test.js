@@ -313,7 +313,7 @@ state("an offer with slow yeses that is shown less does not stand out", async ({
   for (let ago = 13; ago >= 0; ago--) {
     const at = (days) => new Date(Date.now() - days * 86400e3).toISOString();
     const outcomes = [["cut", ago > 6 ? 400 : 40], ["steady", 400]].flatMap(([offerId, n]) => Array.from({ length: n }, (_, i) => {
-      const o = { customerId: `${offerId}-${ago}-${i}`, offerId }, delay = i % 20 ? 2.5 : 0;
+      const id = `${offerId}-${ago}-${i}`, o = { customerId: id, decisionId: id, offerId }, delay = i % 20 ? 2.5 : 0;
       return [{ ...o, outcome: "impression", timestamp: at(ago) }, ...(i % 10 || delay > ago ? [] : [{ ...o, outcome: "accept", timestamp: at(ago - delay) }])];
     }).flat());
     await api("POST", "v1/respond/bulk", { outcomes });

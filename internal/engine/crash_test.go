@@ -145,9 +145,19 @@ func TestTrainingLeavesOutAnswersAfterACrash(t *testing.T) {
 func TestTrainingWhileANodeIsAway(t *testing.T) {
 	t.Parallel()
 	n, away, m := decidedAtAFollower(t)
-	absences := outcomes.NewAbsences(n.Outcomes)
-	absences.Look(n.ctx, now())
 	away.stop()
-	absences.Look(n.ctx, now()+60_000)
-	n.wantOnlyNewRows(m, now()+3000)
+	n.everyTenthAccepts(m, 300, now())
+	later := now() + 2*learn.DefaultRewardWindow
+	n.Outcomes.RecordSilence(n.ctx, later)
+	n.Training.Clock = func() time.Time { return time.UnixMilli(int64(later)) }
+	rows := 0
+	for range 5 { // the node's own task has the real time, and may look between these steps
+		absences := outcomes.NewAbsences(n.Outcomes)
+		absences.Look(n.ctx, now())
+		absences.Look(n.ctx, now()+60_000)
+		if rows = n.train(m.ID).SampleCount; rows == 300 {
+			return
+		}
+	}
+	t.Errorf("a training has %d rows, want the 300 decisions of the node that is there", rows)
 }

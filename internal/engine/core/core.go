@@ -15,8 +15,8 @@ import (
 	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/machine"
-	"github.com/praetor-engine/praetor/internal/part/loss"
 	"github.com/praetor-engine/praetor/internal/part"
+	"github.com/praetor-engine/praetor/internal/part/loss"
 )
 
 // Core is what every use case needs of its node.

@@ -111,13 +111,14 @@ func (f *FSM) Apply(l *raft.Log) any {
 		f.cfg.Fail(err)
 		return response{err: err}
 	}
+	// Counted before anybody learns of the entry: a backup takes no new snapshot if none is counted.
+	f.entries.Add(1)
+	f.bytes.Add(uint64(len(l.Data)))
 	f.term.Store(l.Term)
 	f.cfg.Visible.Applied(l.Index, a.Done)
 	if f.cfg.Unconfirmed != nil {
 		f.cfg.Unconfirmed.Applied(e, e.Void(), a.Results)
 	}
-	f.entries.Add(1)
-	f.bytes.Add(uint64(len(l.Data)))
 	f.cfg.Applied()
 	return response{results: a.Results}
 }

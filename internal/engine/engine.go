@@ -130,7 +130,7 @@ func assemble(config *Config, l *localState, on *core.Core, worker *mlclient.Cli
 	e.Notifications = notifications.New(on, l.feed, outbound)
 	e.Warehouses = warehouses.New(on, config.Warehouse, dialer)
 	e.Optimizations = optimizations.New(on, e.Jobs, e.Warehouses)
-	e.Cells = cells.New(on, l.pending, l.progress, e.Outcomes.LastSeen, config.Cluster.DataDir, config.MaxDrop)
+	e.Cells = cells.New(on, l.pending, l.progress, config.Cluster.DataDir, config.MaxDrop)
 	e.tasks = e.periodicTasks()
 	return e
 }

@@ -98,11 +98,11 @@ func (l *localState) core(config *Config, node *cluster.Node, log zerolog.Logger
 func (l *localState) answer(_ context.Context, question []byte) ([]byte, error) {
 	if len(question) > 0 {
 		switch question[0] {
-		case outcomes.AskDecisions:
+		case core.AskDecisions:
 			return l.pending.Answer(string(question[1:]))
-		case cells.AskMoving, cells.AskTake, cells.AskLost:
+		case core.AskMoving, core.AskTake, core.AskLost:
 			return cells.Answer(l.pending, l.progress, question)
-		case outcomes.AskSilent:
+		case core.AskSilent:
 			return outcomes.AnswerSilent(l.pending, l.progress, question)
 		}
 	}

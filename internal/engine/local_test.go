@@ -3,8 +3,7 @@ package engine
 import (
 	"testing"
 
-	"github.com/praetor-engine/praetor/internal/engine/cells"
-	"github.com/praetor-engine/praetor/internal/engine/outcomes"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 )
 
 // No question of another node ends this one.
@@ -13,9 +12,9 @@ func FuzzQuestions(f *testing.F) {
 	for _, what := range []string{"job", "cancel", "training", "jobs"} {
 		f.Add([]byte(`{"what":"` + what + `","tenant":"t1","job":"j","model":"m","before":1,"limit":2}`))
 	}
-	f.Add([]byte{cells.AskMoving, 255, 2, 't', '1'})
-	f.Add([]byte{cells.AskTake, 1, 2, 't', '1'})
-	f.Add([]byte{cells.AskLost})
-	f.Add([]byte{outcomes.AskSilent, 1, 2, 't', '1', 255, 255, 1, 'f'})
+	f.Add([]byte{core.AskMoving, 255, 2, 't', '1'})
+	f.Add([]byte{core.AskTake, 1, 2, 't', '1'})
+	f.Add([]byte{core.AskLost})
+	f.Add([]byte{core.AskSilent, 1, 2, 't', '1', 255, 255, 1, 'f'})
 	f.Fuzz(func(t *testing.T, question []byte) { _, _ = n.local.answer(t.Context(), question) })
 }

@@ -25,27 +25,23 @@ type Cells struct {
 	*core.Core
 	pending  *pending.Store
 	progress *pending.Progress
-	lastSeen LastSeen
 	dir      string        // of the node's data
 	maxDrop  float64       // see command.MoveTenant
 	one      chan struct{} // full during an export
 }
 
-// LastSeen returns when another node last answered this one.
-type LastSeen func(node string, now decision.Time) decision.Time
-
 // leftovers are directories of exports.
 const leftovers = "moving-"
 
 // New returns what moves tenants. It removes what a crash left of an export.
-func New(on *core.Core, remembered *pending.Store, progress *pending.Progress, lastSeen LastSeen, dataDir string, maxDrop float64) *Cells {
+func New(on *core.Core, remembered *pending.Store, progress *pending.Progress, dataDir string, maxDrop float64) *Cells {
 	all, _ := filepath.Glob(filepath.Join(dataDir, leftovers+"*")) // the pattern is in order
 	for _, dir := range all {
 		if err := os.RemoveAll(dir); err != nil {
 			on.Log.Warn().Err(err).Msg("the files of an export are left over")
 		}
 	}
-	return &Cells{Core: on, pending: remembered, progress: progress, lastSeen: lastSeen, dir: dataDir, maxDrop: maxDrop, one: make(chan struct{}, 1)}
+	return &Cells{Core: on, pending: remembered, progress: progress, dir: dataDir, maxDrop: maxDrop, one: make(chan struct{}, 1)}
 }
 
 // MaxLease bounds how long a tenant waits for who moves it.

@@ -7,25 +7,19 @@ import (
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/part/loss"
 	"github.com/praetor-engine/praetor/internal/pending"
 	"github.com/praetor-engine/praetor/internal/wire"
 )
 
-// What begins the questions of nodes about decisions that move.
-const (
-	AskMoving = 2 // for the decisions of a tenant: part, tenant's id
-	AskTake   = 3 // to take some: tenant's number and id, decisions
-	AskLost   = 4 // for a loss that is not in the log yet
-)
-
 // Answer answers another node.
 func Answer(s *pending.Store, progress *pending.Progress, question []byte) ([]byte, error) {
-	if question[0] == AskLost {
+	if question[0] == core.AskLost {
 		return json.Marshal(unreported(progress))
 	}
 	r := wire.NewReader(string(question[1:]))
-	if question[0] == AskMoving {
+	if question[0] == core.AskMoving {
 		part, id := r.Byte(), r.String()
 		return s.AppendTenant(nil, id, int(part)), r.Close()
 	}
@@ -56,7 +50,7 @@ func (s *Cells) Decisions(ctx context.Context, id string, write func(piece []byt
 		}
 		if unanswered != nil {
 			s.Log.Warn().Err(unanswered).Str("node", member.ID).Msg("a node does not answer; its decisions do not move with their tenant")
-			losses = append(losses, s.away(member.ID))
+			losses = append(losses, s.LossOf(member.ID, s.pending.Now().At))
 		}
 		for _, l := range losses {
 			l.Node = decision.NodeNumber(member.ID)
@@ -70,7 +64,7 @@ func (s *Cells) decisionsAt(ctx context.Context, member, id string, part int) ([
 	if member == s.NodeID {
 		return s.pending.AppendTenant(nil, id, part), nil
 	}
-	return s.Node.AskMember(ctx, member, wire.AppendString([]byte{AskMoving, byte(part)}, id))
+	return s.Node.AskMember(ctx, member, wire.AppendString([]byte{core.AskMoving, byte(part)}, id))
 }
 
 // members returns the ids of the members by their numbers.
@@ -114,7 +108,7 @@ func (s *Cells) take(ctx context.Context, t *catalogue.Tenant, decisions []byte)
 	}
 	s.pending.Take(own)
 	for member, b := range others {
-		question := append(wire.AppendString(wire.AppendUvarint([]byte{AskTake}, uint64(t.Ordinal)), t.ID), b...)
+		question := append(wire.AppendString(wire.AppendUvarint([]byte{core.AskTake}, uint64(t.Ordinal)), t.ID), b...)
 		if _, err := s.Node.AskMember(ctx, member, question); err != nil {
 			return err
 		}

@@ -41,17 +41,11 @@ func (s *Cells) unreportedAt(ctx context.Context, member string) (all []loss.Los
 	if s.Level() < loss.LevelMoved {
 		return nil, nil
 	}
-	answer, err := s.Node.AskMember(ctx, member, []byte{AskLost})
+	answer, err := s.Node.AskMember(ctx, member, []byte{core.AskLost})
 	if err == nil {
 		err = json.Unmarshal(answer, &all)
 	}
 	return all, err
-}
-
-// away returns the loss of a member that does not answer.
-func (s *Cells) away(member string) loss.Loss {
-	now := s.pending.Now().At
-	return loss.Loss{Through: s.lastSeen(member, now) - loss.Lag/2, Started: now}
 }
 
 // writeLosses writes the losses that the members have named, and those in the log. It reads the log

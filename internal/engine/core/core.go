@@ -16,7 +16,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/part"
-	"github.com/praetor-engine/praetor/internal/part/loss"
 )
 
 // Core is what every use case needs of its node.
@@ -33,19 +32,8 @@ type Core struct {
 	// Background is work that the node waits for when it closes.
 	Background sync.WaitGroup
 
-	absent atomic.Pointer[[]loss.Loss]
+	look atomic.Pointer[Look]
 }
-
-// Absent returns the members that are away, each as the loss that it would be if it never came back.
-func (c *Core) Absent() []loss.Loss {
-	if all := c.absent.Load(); all != nil {
-		return *all
-	}
-	return nil
-}
-
-// SetAbsent sets what Absent returns.
-func (c *Core) SetAbsent(all []loss.Loss) { c.absent.Store(&all) }
 
 // Ready is nil when the node can take writes: it is Serving and knows a leader.
 func (c *Core) Ready() error {

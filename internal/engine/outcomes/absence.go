@@ -1,7 +1,6 @@
 package outcomes
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -31,14 +30,15 @@ type presence struct {
 
 // In milliseconds.
 const (
-	minAbsence   = 10_000 // a shorter one may be a slow answer
 	timeToReport = 30_000
 	maxAbsence   = 24 * 60 * 60 * 1000 // above the patience of the longest window
 )
 
 // patience is how long an experiment can wait for a node: it counts a decision no sooner than a
 // sixteenth of the window after the window's end (experiment.Tally).
-func patience(window decision.Time) decision.Time { return max(window/16-timeToReport, minAbsence) }
+func patience(window decision.Time) decision.Time {
+	return max(window/16-timeToReport, core.MinAbsence)
+}
 
 // NewAbsences returns one that has seen no node yet.
 func NewAbsences(s *Outcomes) *Absences { return &Absences{s, map[member]*presence{}} }
@@ -49,8 +49,7 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 	s := a.outcomes
 	if !s.Machine.Directory.SilentFamilies().Any() {
 		clear(a.nodes)
-		s.seen.Store(nil)
-		s.SetAbsent(nil)
+		s.Looked(core.Look{})
 		return
 	}
 	if s.Node.Serving() != nil { // it may still apply removals of long ago
@@ -63,7 +62,7 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 			if a.reported(node.id, p) || s.Leads() && s.reportLoss(ctx, node.id, p.seen-loss.Lag/2, now) {
 				delete(a.nodes, node)
 			}
-		case p.reported != nil && away >= minAbsence && away <= maxAbsence && s.Leads() && s.Level() >= loss.LevelAbsence:
+		case p.reported != nil && away >= core.MinAbsence && away <= maxAbsence && s.Leads() && s.Level() >= loss.LevelAbsence:
 			a.report(ctx, node.id, p, away)
 		}
 	}
@@ -72,9 +71,8 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 // ask notes which of the other members answer, and returns them all.
 func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 	s, present := a.outcomes, map[member]bool{}
-	question := pending.AppendQuestions([]byte{AskDecisions}, 0, "", nil)
+	question := pending.AppendQuestions([]byte{core.AskDecisions}, 0, "", nil)
 	status, seen := s.Node.Status(), map[string]decision.Time{}
-	var absent []loss.Loss
 	for _, m := range status.Members {
 		data := status.Marks[m.ID].Data
 		if m.ID == s.NodeID || !data.Known() {
@@ -87,22 +85,10 @@ func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 		} else if a.nodes[node] == nil {
 			a.nodes[node] = &presence{seen: now}
 		}
-		if seen[m.ID] = a.nodes[node].seen; now-seen[m.ID] >= minAbsence {
-			absent = append(absent, loss.Loss{Node: decision.NodeNumber(m.ID), Through: seen[m.ID] - loss.Lag/2, Started: now})
-		}
+		seen[m.ID] = a.nodes[node].seen
 	}
-	s.seen.Store(&seen)
-	s.SetAbsent(absent)
+	s.Looked(core.Look{At: now, Seen: seen})
 	return present
-}
-
-// LastSeen returns when another member last answered, or when it was first asked if it never did.
-// It returns now if nobody asks: no model learns from silence.
-func (s *Outcomes) LastSeen(node string, now decision.Time) decision.Time {
-	if seen := s.seen.Load(); seen != nil {
-		return cmp.Or((*seen)[node], now)
-	}
-	return now
 }
 
 // reported reports whether the log has a loss of a node from after it was seen.

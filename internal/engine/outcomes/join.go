@@ -15,10 +15,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/pending"
 )
 
-// AskDecisions begins the question for decisions, in the form of package pending; all
-// other questions of nodes are JSON.
-const AskDecisions = 1
-
 // search is that of an outcome for its decision.
 type search struct {
 	pending.Question
@@ -231,7 +227,7 @@ func (s *Outcomes) askDecisions(ctx context.Context, t catalogue.Tenant, member 
 	for i, q := range asked {
 		questions[i] = q.Question
 	}
-	question := pending.AppendQuestions([]byte{AskDecisions}, t.Ordinal, t.ID, questions)
+	question := pending.AppendQuestions([]byte{core.AskDecisions}, t.Ordinal, t.ID, questions)
 	if s.Level() >= pending.LevelHints {
 		question = pending.AppendHints(question, questions)
 	}

@@ -13,10 +13,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/pending"
 )
 
-// AskSilent begins a question of pending.Silent.
-const AskSilent = 5
-
-// AnswerSilent answers such a question, unless the node may have lost decisions and has not said so yet.
+// AnswerSilent answers core.AskSilent, unless the node may have lost decisions and has not said so yet.
 func AnswerSilent(remembered *pending.Store, progress *pending.Progress, question []byte) ([]byte, error) {
 	if !progress.Reported() {
 		return nil, decision.Errorf(decision.KindUnavailable, "it has just started")
@@ -35,7 +32,7 @@ func (s *Outcomes) OpenSilence(ctx context.Context, src *core.Source) (core.Sile
 	}
 	for _, member := range s.Node.Status().Members {
 		for part := range pending.Parts {
-			answer, err := s.askSilent(ctx, member.ID, all.AppendQuestion([]byte{AskSilent}, part))
+			answer, err := s.askSilent(ctx, member.ID, all.AppendQuestion([]byte{core.AskSilent}, part))
 			if err == nil {
 				err = all.Add(answer)
 			}

@@ -5,7 +5,6 @@ package outcomes
 import (
 	"sync/atomic"
 
-	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/experiments"
@@ -26,7 +25,6 @@ type Outcomes struct {
 	decisions   *decisionlog.Log
 	marks       marks
 	start       start
-	seen        atomic.Pointer[map[string]decision.Time] // see LastSeen
 }
 
 // New returns what records outcomes on a node.

@@ -1,0 +1,55 @@
+package core
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/part/loss"
+)
+
+// The first byte of a question to another node. Questions about jobs are JSON. Nodes of
+// different builds ask each other, so a number never changes.
+const (
+	AskDecisions = 1 // for the decisions of outcomes, in the form of package pending
+	AskMoving    = 2 // for the decisions of a tenant: part, tenant's id
+	AskTake      = 3 // to take some: tenant's number and id, decisions
+	AskLost      = 4 // for a loss that is not in the log yet
+	AskSilent    = 5 // for pending.Silent
+)
+
+// MinAbsence is how long a member must be away to be absent, in milliseconds. A shorter time may be a slow answer.
+const MinAbsence = 10_000
+
+// Look is the result of asking the other members whether they are there.
+// It is empty while nobody asks: no model learns from silence.
+type Look struct {
+	At   decision.Time
+	Seen map[string]decision.Time // when each last answered, or was first asked if it never did
+}
+
+// Looked publishes a look.
+func (c *Core) Looked(l Look) { c.look.Store(&l) }
+
+func (c *Core) lastLook() *Look { return cmp.Or(c.look.Load(), &Look{}) }
+
+// LossOf returns the loss of a member's open decisions, as it is if the member never answers again.
+func (c *Core) LossOf(member string, now decision.Time) loss.Loss {
+	return c.lastLook().lossOf(member, now)
+}
+
+func (l *Look) lossOf(member string, now decision.Time) loss.Loss {
+	return loss.Loss{Node: decision.NodeNumber(member), Through: cmp.Or(l.Seen[member], now) - loss.Lag/2, Started: now}
+}
+
+// Absent returns that loss for each member that is absent.
+func (c *Core) Absent() (all []loss.Loss) {
+	l := c.lastLook()
+	for _, member := range slices.Sorted(maps.Keys(l.Seen)) {
+		if l.At-l.Seen[member] >= MinAbsence {
+			all = append(all, l.lossOf(member, l.At))
+		}
+	}
+	return all
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"slices"
 	"syscall"
 
 	"github.com/praetor-engine/praetor/client"
@@ -42,6 +43,14 @@ type commandLine struct {
 	Completion    completionCommand     `cmd:"" help:"Print a script that completes command lines: source <(praetor completion bash)."`
 
 	LakeRows lakeRowsCommand `cmd:"" hidden:"" help:"Make rows of a training from files of the lake, for the ML worker."`
+}
+
+// helpAsFlag makes "help models" the same as "models --help".
+func helpAsFlag(args []string) []string {
+	if len(args) > 0 && args[0] == "help" {
+		return slices.Concat(args[1:], []string{"--help"})
+	}
+	return args
 }
 
 // environment is what a command has around it.

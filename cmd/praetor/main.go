@@ -47,7 +47,7 @@ func run(ctx context.Context, args []string, env *environment) int {
 		return exitOK
 	}
 	env.unknown = readVariables(parser.Model.Node)
-	command, err := parser.Parse(args)
+	command, err := parser.Parse(helpAsFlag(args))
 	if err != nil {
 		fmt.Fprintf(env.err, "praetor: %v\nTry praetor --help.\n", err)
 		return exitUsage

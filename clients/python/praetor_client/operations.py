@@ -530,6 +530,7 @@ def from_sklearn(session: Session, /, pipeline: Any, sample: pd.DataFrame, key: 
     both say the same. NotPortable says what cannot be carried.
     """
     state = portable.logistic_state(pipeline, sample)
+    portable.name_the_success(pipeline)
     expected = pipeline.predict_proba(sample)[:, 1]
     body = _given(key=key, name=key, modelType="logistic_regression", modelState=state, config={"crosses": []}, **members)
     return (yield from _checked(session, MODELS, body, sample, expected, 1e-9))
@@ -537,6 +538,7 @@ def from_sklearn(session: Session, /, pipeline: Any, sample: pd.DataFrame, key: 
 
 def from_lightgbm(session: Session, /, booster: Any, sample: pd.DataFrame, key: str, **members: Any) -> Steps[JSON]:
     """Brings a LightGBM model over, a Booster or an LGBMClassifier, if it scores the `sample` alike."""
+    portable.name_the_success(booster)
     booster = getattr(booster, "booster_", booster)
     body = _given(key=key, name=key, format="lightgbm_text", model=booster.model_to_string(), **members)
     try:

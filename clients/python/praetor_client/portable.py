@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import warnings
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
@@ -59,9 +60,22 @@ def _pair(steps: list[Any]) -> tuple[Any, Any]:
         imputer, *steps = steps
         if imputer.add_indicator:
             raise NotPortable("SimpleImputer with add_indicator")
+        _missing_is_nan(imputer, "missing_values")
     if len(steps) > 1:
         raise NotPortable(f"{' and '.join(type(s).__name__ for s in steps)} in one chain: at most an imputer and one other step can be carried over")
     return imputer, steps[0] if steps else None
+
+
+def _missing_is_nan(step: Any, parameter: str) -> None:
+    """Refuses a step that takes an ordinary value as missing. To the engine, -999 is a number."""
+    import pandas as pd
+
+    mark = getattr(step, parameter, None)
+    if not pd.isna(mark):
+        raise NotPortable(
+            f"{type(step).__name__} takes {mark!r} as missing, and the engine takes it as a value; set its {parameter} to NaN with set_params, "
+            "and have NaN or null for these values in the sample and in requests"
+        )
 
 
 def _selected(name: str, columns: list[str], selected: Any) -> list[str]:
@@ -136,12 +150,22 @@ def xgboost_document(model: Any, sample: pd.DataFrame) -> tuple[Any, Sequence[fl
     """What XGBoost's save_model writes, and the model's own scores of the sample."""
     import xgboost
 
+    _missing_is_nan(model, "missing")
     booster = model.get_booster() if hasattr(model, "get_booster") else model
     best = booster.attr("best_iteration")
     if best is not None:  # predictions of a model that stopped early use these trees alone
         booster = booster[: int(best) + 1]
     data = xgboost.DMatrix(sample, enable_categorical=True)
     return json.loads(bytes(booster.save_raw("json"))), booster.predict(data)
+
+
+def name_the_success(model: Any) -> None:
+    """Warns if the second class, whose chance is the score, need not be the success."""
+    classes = getattr(model, "classes_", ())
+    if len(classes) == 2 and classes[1] != 1 and str(classes[1]).lower() not in ("1", "true", "yes"):
+        warnings.warn(
+            f"the scores are the chance of '{classes[1]}', and the highest ranks first; if '{classes[0]}' is the success, fit on True and False", stacklevel=3
+        )
 
 
 def compare(scores: Sequence[float], expected: Sequence[float], index: Any, tolerance: float) -> None:

@@ -269,6 +269,38 @@ def test_xgboost_comes_over(client: Client, calls: pd.DataFrame) -> None:
     np.testing.assert_allclose(client.score_frame("xgboost", calls[NUMBERS])["score"], fitted.predict_proba(calls[NUMBERS])[:, 1], atol=1e-5)
 
 
+@pytest.mark.parametrize("missing", [-999, 0])
+def test_a_number_for_missing_is_refused(client: Client, calls: pd.DataFrame, missing: int) -> None:
+    inputs, label = calls[NUMBERS].astype(float), calls["y"] == "yes"
+    gaps = inputs.assign(age=inputs["age"].mask(label & (inputs.index % 2 == 0)))
+    marked = gaps.fillna(missing)
+    trees = xgboost.XGBClassifier(n_estimators=5, n_jobs=1, missing=missing).fit(marked, label)
+    with pytest.raises(NotPortable, match=f"{missing} as missing"):
+        client.from_xgboost(trees, marked.head(200), "marked")
+    line = make_pipeline(SimpleImputer(missing_values=missing), LogisticRegression(max_iter=2000)).fit(marked, label)
+    with pytest.raises(NotPortable, match=f"{missing} as missing"):
+        client.from_sklearn(line, inputs.head(200), "marked")  # the sample has no such value
+
+    # The advice of the error works.
+    want = trees.predict_proba(marked)[:200, 1]
+    made = client.from_xgboost(trees.set_params(missing=np.nan), gaps.head(200), f"gaps{missing}")
+    np.testing.assert_allclose(client.score_frame(made["id"], gaps.head(200))["score"], want, atol=1e-5)
+    client.from_sklearn(line.set_params(simpleimputer__missing_values=np.nan), gaps.head(200), f"filled{missing}")
+
+
+def test_an_unclear_success_is_named(client: Client, calls: pd.DataFrame) -> None:
+    inputs, answers = calls[NUMBERS], calls["y"].map({"yes": "accept", "no": "dismiss"})
+    with pytest.warns(UserWarning, match="chance of 'dismiss'"):
+        client.from_sklearn(LogisticRegression(max_iter=2000).fit(inputs, answers), inputs.head(10), "dismissals")
+    trees = lightgbm.LGBMClassifier(n_estimators=2, verbose=-1, n_jobs=1)
+    with pytest.warns(UserWarning, match="chance of 'dismiss'"):
+        client.from_lightgbm(trees.fit(inputs, answers), inputs.head(10), "dismissals-of-trees")
+    for n, label in enumerate([calls["y"], calls["y"] == "yes", (calls["y"] == "yes").astype(float)]):
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", UserWarning)
+            client.from_lightgbm(trees.fit(inputs, label), inputs.head(10), f"clear{n}")
+
+
 def test_plots(client: Client, calls: pd.DataFrame) -> None:
     import matplotlib
 

@@ -7,18 +7,17 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/rs/zerolog"
 	"go.uber.org/goleak"
 
+	"github.com/praetor-engine/praetor/internal/testenv"
 	"github.com/praetor-engine/praetor/snapshot"
 )
 
@@ -214,25 +213,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// lastPort begins below the ports that systems give to outgoing connections, so
-// that none of those takes what a node is about to listen on, or to come back to.
-var lastPort atomic.Int64
-
-func init() { lastPort.Store(20000 + int64(os.Getpid()*131%10000)) }
-
-// freeAddress is an unused loopback address.
-func freeAddress(t testing.TB) string {
-	t.Helper()
-	for range 1000 {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", lastPort.Add(1)))
-		if err == nil {
-			defer l.Close()
-			return l.Addr().String()
-		}
-	}
-	t.Fatal("no free port")
-	return ""
-}
+var freeAddress = testenv.FreeAddresses(20000)
 
 // trio is three nodes in one process on loopback ports.
 type trio struct {

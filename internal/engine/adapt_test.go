@@ -32,6 +32,7 @@ const halfCard = `{"baseScore":30,"rules":[]}` // its score is always 0.2315
 
 // The ladder's rungs, as outcomes come in.
 func TestLadder(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"ladder"}`)
 	own := n.scoreOf(m.ID, "").Score
@@ -62,6 +63,7 @@ func TestLadder(t *testing.T) {
 
 // Blend leaves the customer's part of the score and calibrates the offer's.
 func TestBlend(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"blend"}`)
 	own := n.scoreOf(m.ID, "o1").Score
@@ -83,6 +85,7 @@ func adapt(t *testing.T, n *node, id string, b evidence.Body) machine.Adaptation
 
 // A reset of an offer starts its evidence and its arm from the prior.
 func TestResetOffer(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.ThompsonBandit)
 	n.record(in(80, "click", "o1", "cards")...)
@@ -112,6 +115,7 @@ func TestResetOffer(t *testing.T) {
 
 // What a paused scope brings is recorded and moves nothing of the model.
 func TestPause(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	paused := n.model("paused", decision.ThompsonBandit)
 	other := n.model("other", decision.ThompsonBandit)
@@ -146,6 +150,7 @@ func TestPause(t *testing.T) {
 
 // Evidence survives a snapshot and a restart, and reset-learning forgets it.
 func TestEvidenceIsKept(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.OnlineLearner, "learningConfig", `{"adaptive":"blend","evidenceHalfLifeDays":30}`)
 	n.record(in(60, "click", "o1", "cards")...)

@@ -48,6 +48,7 @@ func (n *node) alertsOf(tenant string, f monitoring.AlertFilter) []machine.Model
 }
 
 func TestAlertsOfATenant(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.newTenant("other")
 	for _, key := range []string{"a", "b", "c"} {
@@ -100,6 +101,7 @@ func TestAlertsOfATenant(t *testing.T) {
 // An alert opens once, keeps its identity while its value moves, closes when its
 // rule was kept for an hour, and opens anew under another id.
 func TestAlertsOpenAndClose(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.oneSided("m")
 	w := monitoring.NewWatcher(n.Engine.Monitoring)
@@ -135,6 +137,7 @@ func TestAlertsOpenAndClose(t *testing.T) {
 // What stands opens no second time, what is closed closes no second time, and what
 // is about a model that is gone is dropped: two leaders after each other do no harm.
 func TestTheLogDecidesOfAlerts(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.oneSided("m")
 	propose := func(c ...command.AlertChange) {
@@ -170,6 +173,7 @@ func TestTheLogDecidesOfAlerts(t *testing.T) {
 
 // A model that is paused or deleted has its alerts closed.
 func TestAlertsOfModelsThatStop(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	paused, deleted := n.oneSided("paused"), n.oneSided("deleted")
 	w := monitoring.NewWatcher(n.Engine.Monitoring)
@@ -202,6 +206,7 @@ func TestAlertsOfModelsThatStop(t *testing.T) {
 // Alerts outlive a restart, from a snapshot and from the log, and are the same on
 // every node.
 func TestAlertsAreReplicated(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.oneSided("a")
 	w := monitoring.NewWatcher(n.Engine.Monitoring)
@@ -220,6 +225,7 @@ func TestAlertsAreReplicated(t *testing.T) {
 }
 
 func TestAlertsOfACluster(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	nodes[0].oneSided("a")
 	lead, others := leader(t, nodes)
@@ -243,6 +249,7 @@ func TestAlertsOfACluster(t *testing.T) {
 
 // A snoozed alert stays on the list and asks for nobody, on every node, also after a restart.
 func TestSnoozedAlerts(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.oneSided("m")
 	monitoring.NewWatcher(n.Engine.Monitoring).Look(n.ctx, now())

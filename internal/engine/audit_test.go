@@ -274,6 +274,7 @@ func wantMembers(t *testing.T, what string, got json.RawMessage, want string) {
 // Every change leaves its entry, once: also when it is asked for again with its
 // idempotency key, and not when it is refused.
 func TestEveryChangeLeavesOneEntry(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(200)...)
 	key, _, err := n.Access.CreateKey(n.ctx, n.w(), "ci", "admin", 0, nil)
@@ -367,6 +368,7 @@ func TestEveryChangeLeavesOneEntry(t *testing.T) {
 }
 
 func TestSecretsStayOutOfTheAuditLog(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("ext", decision.ExternalEndpoint, "config", `{"endpoint":"https://scores.example.com/v1","auth":{"token":"s3cret-token"}}`)
 	if _, _, err := n.Registry.UpdateModel(n.ctx, n.w(), m.ID, with(t, catalogue.ModelFields{}, "config",
@@ -394,6 +396,7 @@ func TestSecretsStayOutOfTheAuditLog(t *testing.T) {
 // The chain and its entries are the same after a restart from the log, from a
 // snapshot and the log after it, in a replay, and on every node.
 func TestAuditSurvives(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.everything()
 	same := func(what string) {
@@ -422,6 +425,7 @@ func TestAuditSurvives(t *testing.T) {
 }
 
 func TestAuditIsTheSameOnEveryNode(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	for i, n := range nodes {
 		n.model(fmt.Sprint("m", i), decision.ThompsonBandit)
@@ -444,6 +448,7 @@ func TestAuditIsTheSameOnEveryNode(t *testing.T) {
 // What is over the bounds goes, the anchor with it; what is left is intact, also
 // after a restart, and nothing of the rest is on disk.
 func TestAuditRetention(t *testing.T) {
+	t.Parallel()
 	const most = 128
 	n := fresh(t, func(c *Config) { c.Limits.MaxAuditEntries = most })
 	for range 3 * most / 2 {
@@ -488,6 +493,7 @@ func TestAuditRetention(t *testing.T) {
 }
 
 func TestAuditPages(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for i := range 7 {
 		n.points(fmt.Sprint("m", i), "f", i)
@@ -532,6 +538,7 @@ func TestAuditPages(t *testing.T) {
 
 // An entry that was changed, and one that is missing, are found on disk.
 func TestAuditTamperedWith(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for i := range 5 {
 		n.points(fmt.Sprint("m", i), "f", i)
@@ -551,6 +558,7 @@ func TestAuditTamperedWith(t *testing.T) {
 }
 
 func TestLargeMembersAreSummed(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.model("m", decision.Scorecard, "config", `{"rules":[`+strings.Repeat(`{"field":"x","operator":"gt","value":1,"points":1},`, 700)+`{"field":"x","operator":"gt","value":1,"points":1}]}`)
 	e := n.audits("t1", notifications.AuditFilter{})[0]

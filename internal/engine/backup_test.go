@@ -48,6 +48,7 @@ func lived(t *testing.T) *node {
 }
 
 func TestBackupFoundsANewCluster(t *testing.T) {
+	t.Parallel()
 	n := lived(t)
 	want := n.digest()
 	backup := n.backup()
@@ -87,6 +88,7 @@ func fromBackup(t *testing.T, backup []byte, earlier uint8, options ...func(*Con
 
 // Events after a restore come after those that were lost with it: ids are new, and cursors go on.
 func TestRestoreUsesNoIDAgain(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	backup := n.backup()
 	for earlier := range uint8(2) {
@@ -105,6 +107,7 @@ func TestRestoreUsesNoIDAgain(t *testing.T) {
 
 // Three nodes restored from one backup are one cluster.
 func TestBackupFoundsThreeNodes(t *testing.T) {
+	t.Parallel()
 	n := lived(t)
 	want, backup := n.digest(), n.backup()
 	nodes := trioOf(t, func(dir, id string, peers []cluster.Peer) {
@@ -121,6 +124,7 @@ func TestBackupFoundsThreeNodes(t *testing.T) {
 
 // A backup with any damage is refused, and leaves nothing to start from.
 func TestDamagedBackupIsRefused(t *testing.T) {
+	t.Parallel()
 	whole := lived(t).backup()
 	dir := t.TempDir()
 	refused := func(what string, backup []byte) {
@@ -172,6 +176,7 @@ func (n *node) damageHistory() (table string, flip func()) {
 // A file of the history that rots gets into no snapshot, so into no backup and to no follower.
 // The node says so and goes on.
 func TestADamagedHistoryIsNotBackedUp(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(300)...)
 	n.backup()
@@ -197,6 +202,7 @@ func TestADamagedHistoryIsNotBackedUp(t *testing.T) {
 
 // Only the leader writes the daily backups. So a damaged one steps down, but not for another damaged node.
 func TestADamagedLeaderStepsDown(t *testing.T) {
+	t.Parallel()
 	var engines sync.Map // by node id
 	nodes := trio(t, func(c *Config) {
 		id := c.Cluster.NodeID
@@ -244,6 +250,7 @@ func TestADamagedLeaderStepsDown(t *testing.T) {
 }
 
 func TestWhoMayFollowADamagedLeader(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		api.NodeStatus
 		want bool
@@ -294,6 +301,7 @@ var writeFixtures = flag.Bool("write-fixtures", false, "write the fixtures of th
 // What a release wrote, every later one opens: the fixtures of each stay. The
 // first is what this one writes; -write-fixtures makes it, once.
 func TestEveryReleasesBackupOpens(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join("testdata", "backup-1.praetor")
 	if *writeFixtures {
 		n := lived(t)
@@ -332,6 +340,7 @@ func TestEveryReleasesBackupOpens(t *testing.T) {
 
 // Events after a recovery come after those that only the lost disks had.
 func TestRecoveryUsesNoIDAgain(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	lead, others := leader(t, nodes)
 	left := others[0]

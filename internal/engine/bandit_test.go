@@ -44,6 +44,7 @@ func (n *node) offersOf(id, offer string, positive, negative int) {
 }
 
 func TestBanditHealth(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.ThompsonBandit)
 	n.rank(m.ID, 400, "a", "b", "c")
@@ -84,6 +85,7 @@ func TestBanditHealth(t *testing.T) {
 
 // What the engine knows of a bandit leads to the cause of its collapse.
 func TestCollapseOfABandit(t *testing.T) {
+	t.Parallel()
 	greedy := []string{"config", `{"epsilon":0.001}`}
 	heavy := []string{"config", `{"bootstrap":{"b":{"rate":0.01,"weight":500}}}`}
 	for _, c := range []struct {
@@ -136,6 +138,7 @@ func TestCollapseOfABandit(t *testing.T) {
 
 // The arms that every node served are known on all.
 func TestBanditHealthOfACluster(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	m := nodes[0].model("m", decision.EpsilonGreedy)
 	for i, n := range nodes {

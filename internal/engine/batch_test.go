@@ -15,6 +15,7 @@ import (
 
 // The noes come by day and the acceptances in one batch at night; 0.1 is true.
 func TestABatchOfAcceptancesIsFollowedByATraining(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.ContextualBandit, "learningConfig", `{"learnMode":"continuous"}`)
 	manual := n.model("manual", decision.ContextualBandit)

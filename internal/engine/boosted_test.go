@@ -86,6 +86,7 @@ func withWorker(url string) func(*Config) {
 }
 
 func TestBoostedIsTrainedByTheWorker(t *testing.T) {
+	t.Parallel()
 	url, headers := worker(t, stump)
 	n := fresh(t, withWorker(url))
 	m := n.model("m", decision.GradientBoosted, "config", `{"numTrees":7}`, "predictors", `[{"field":"offer.id","selected":false}]`)
@@ -113,6 +114,7 @@ func TestBoostedIsTrainedByTheWorker(t *testing.T) {
 // Whatever is wrong with the worker, the model stays as it was, and the message
 // names what to look at.
 func TestBoostedWithoutAWorkingWorker(t *testing.T) {
+	t.Parallel()
 	gone := httptest.NewServer(http.NotFoundHandler())
 	gone.Close()
 	lying, _ := worker(t, "tree\nnothing of the sort\n")
@@ -136,6 +138,7 @@ func TestBoostedWithoutAWorkingWorker(t *testing.T) {
 // A model that was trained here knows its inputs by name, also after a way through
 // LightGBM's own format.
 func TestExportedTreesKnowTheirInputs(t *testing.T) {
+	t.Parallel()
 	url, _ := worker(t, stump)
 	n := fresh(t, withWorker(url))
 	m := n.model("m", decision.GradientBoosted, "predictors", `["x",{"field":"offer.id","selected":false}]`)

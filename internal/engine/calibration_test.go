@@ -22,6 +22,7 @@ import (
 // A node that starts again has forgotten the scores that it served. A model that says 0.1 where
 // that is true is calibrated all the same, also where some of the customers return.
 func TestCalibrationAfterARestart(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.LogisticRegression, "modelState", `{"bias":-2.1972,"weights":{"x":1}}`, "learningConfig", `{"reward":{"silence":"negative"}}`)
 	n.everyTenthAccepts(m, 1600, now())
@@ -50,6 +51,7 @@ func (n *node) promised(model string, at decision.Time, yeses uint32) {
 }
 
 func TestCalibrationOffOpensAndCloses(t *testing.T) {
+	t.Parallel()
 	const day = 24 * oneHour
 	calibration := func(n *node) []machine.ModelAlert {
 		return n.alertsOf(n.tenant, monitoring.AlertFilter{State: monitor.Open, Rule: monitor.RuleCalibration})
@@ -80,6 +82,7 @@ func TestCalibrationOffOpensAndCloses(t *testing.T) {
 
 // An older member would store the alert without its severity.
 func TestCalibrationOffNeedsItsLevel(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	backup := must(os.ReadFile(filepath.Join("testdata", "backup-1.praetor")))
 	must(cluster.RestoreBackup(cluster.Founders{DataDir: dir, NodeID: "n1"}, bytes.NewReader(backup)))
@@ -96,6 +99,7 @@ func TestCalibrationOffNeedsItsLevel(t *testing.T) {
 
 // Every 50th outcome of the offer "weak" is a success, and every 5th of the others.
 func TestNeverTrainedOpensAndCloses(t *testing.T) {
+	t.Parallel()
 	const onlyWeak = `"filter":{"offerIds":["weak"]}`
 	n := fresh(t, quick)
 	want := map[string]string{} // by model, a part of the message

@@ -17,6 +17,7 @@ import (
 
 // Of 20 decisions 4 get a yes, half of them after their silence counted. All outcomes name the web.
 func TestAnAnswerCountsInTheChannelOfItsSilence(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		ranking string
 		model   decision.ModelType

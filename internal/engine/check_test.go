@@ -8,6 +8,7 @@ import (
 
 // Reports that come one after the other, as a node of three judges them.
 func TestANodeThatDiffersIsOutOfService(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	c := n.Checker
 	own := n.NodeID
@@ -61,6 +62,7 @@ func TestANodeThatDiffersIsOutOfService(t *testing.T) {
 
 // Without a majority all nodes go on, so the figures must tell.
 func TestNodesThatAllDifferAreReported(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for i, step := range []struct {
 		members int
@@ -90,6 +92,7 @@ func TestNodesThatAllDifferAreReported(t *testing.T) {
 
 // Equal state has equal digests, and anything that differs changes them.
 func TestDigestCoversEverything(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	last := n.digest()
 	for what, change := range map[string]func(){

@@ -65,6 +65,7 @@ func testEarlierDecisionsDoNotCount(t *testing.T, clientIDs bool) {
 
 // An older node cannot read the time of a decision.
 func TestTheTimeOfADecisionWaitsForItsLevel(t *testing.T) {
+	t.Parallel()
 	for level, want := range map[uint8]bool{command.LevelDecided - 1: false, command.LevelDecided: true} {
 		n := fresh(t, quick).naming(true)
 		id, _ := n.decide(n.model("m", decision.EpsilonGreedy).ID, "c", travel)

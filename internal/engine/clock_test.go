@@ -16,6 +16,7 @@ import (
 // drops no interaction and no audit entry, lets no idempotency key count twice, and
 // does not hold up the registry, neither then nor when it is right again.
 func TestAWrongClockLosesNothing(t *testing.T) {
+	t.Parallel()
 	for _, several := range []bool{true, false} {
 		t.Run(map[bool]string{true: "leader of three", false: "alone"}[several], func(t *testing.T) {
 			var ahead [3]atomic.Int64

@@ -16,6 +16,7 @@ import (
 
 // An older build would ignore a new key, and score otherwise than its peers.
 func TestANewKeyOfAConfigNeedsItsLevel(t *testing.T) {
+	t.Parallel()
 	backup, err := os.ReadFile(filepath.Join("testdata", "backup-1.praetor"))
 	if err != nil {
 		t.Fatal(err)
@@ -57,6 +58,7 @@ func TestANewKeyOfAConfigNeedsItsLevel(t *testing.T) {
 // The export of a newer build can have a key that this one does not know. If it were stored, each
 // node would begin to use it at its own upgrade, and the nodes would differ for good.
 func TestAnImportWithAnUnknownKeyIsRefused(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	in := registry.Import{Format: registry.FormatPraetor, Model: json.RawMessage(`{"format":"praetor","formatVersion":1,
 		"model":{"key":"m","name":"m","modelType":"online_learner","status":"draft","version":1,"config":{"newer":0.5}}}`)}
@@ -75,6 +77,7 @@ func TestAnImportWithAnUnknownKeyIsRefused(t *testing.T) {
 
 // The same holds for the members of a learningConfig.
 func TestAnImportWithAnUnknownLearningKeyIsRefused(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	export := func(key, learning string) registry.Import {
 		return registry.Import{Format: registry.FormatPraetor, Model: json.RawMessage(`{"format":"praetor","formatVersion":1,

@@ -36,6 +36,7 @@ func (n *node) taste(count int) {
 // A contextual bandit has what the other types have: rankings, scores, batches, families
 // with experiments, the decision log with propensities.
 func TestContextualBanditScores(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick, func(c *Config) { c.ShadowShare = 1 })
 	m := n.model("m", decision.ContextualBandit, "family", `"f"`)
 	n.log(catalogue.DecisionLogOf{ModelID: m.ID}, true, 100)
@@ -79,6 +80,7 @@ func TestContextualBanditScores(t *testing.T) {
 // Offers are ranked by score × value, and the propensities are those of this ranking: as
 // often as they say each offer is first.
 func TestRankingByValue(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.taste(800)
 	fixed := n.model("fixed", decision.LogisticRegression, "modelState", `{"bias":0,"weights":{"x":1}}`)
@@ -116,6 +118,7 @@ func TestRankingByValue(t *testing.T) {
 // With explain, each offer of a ranking has the reasons for its own score, and the inputs
 // that no row of the request has are named.
 func TestRankingsAreExplained(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.taste(400)
 	for _, kind := range []decision.ModelType{decision.ContextualBandit, decision.OnlineLearner, decision.Bayesian, decision.LogisticRegression} {
@@ -146,6 +149,7 @@ func TestRankingsAreExplained(t *testing.T) {
 
 // A ranking that no input decides says so.
 func TestUndistinguished(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression, "modelState", `{"bias":0,"weights":{"x":1}}`)
 	for _, tc := range []struct {
@@ -161,6 +165,7 @@ func TestUndistinguished(t *testing.T) {
 // The category and the channel are inputs at scoring as at learning; the category of an
 // offer is known from its outcomes.
 func TestCategoryAndChannelAreInputs(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.Bayesian, "learningConfig", `{"autoLearn":true}`)
 	for i := range 300 {
@@ -185,6 +190,7 @@ func TestCategoryAndChannelAreInputs(t *testing.T) {
 // A log of impressions and clicks, without decisions, is learned at its true rates. The
 // clicks have no attributes: they are those of the impression.
 func TestLogOfImpressionsAndClicks(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	rng := rand.New(rand.NewPCG(6, 4))
 	truth := map[string]float64{"surf": 0.5, "golf": 0.1}
@@ -235,6 +241,7 @@ func TestLogOfImpressionsAndClicks(t *testing.T) {
 // A history that is sorted by its answers, such as a nightly file of clicks, is learned at its
 // true rate by a training.
 func TestTrainingOfASortedHistory(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	const noes, yeses = 5400, 600
 	var log []machine.OutcomeInput
@@ -261,6 +268,7 @@ func TestTrainingOfASortedHistory(t *testing.T) {
 // The health of a contextual bandit is what it chose and what was answered. No offer is
 // the best of all: that depends on the customer.
 func TestHealthOfAContextualBandit(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.ContextualBandit)
 	n.taste(800)

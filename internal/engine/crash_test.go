@@ -96,6 +96,7 @@ func testAnExperimentAfterACrash(t *testing.T, clientIDs bool) {
 }
 
 func TestAnExperimentWhileANodeStaysAway(t *testing.T) {
+	t.Parallel()
 	n, others := leader(t, trio(t))
 	m := n.model("m", decision.ContextualBandit)
 	x := n.experiment(definition("e", "active", m.ID, 100, n.model("other", decision.ContextualBandit, "family", `"`+m.Family+`"`).ID, 0))

@@ -13,6 +13,7 @@ import (
 // TestCustomersOnDisk: a node has the same state however many customers are in its memory, and
 // takes over what another setting left.
 func TestCustomersOnDisk(t *testing.T) {
+	t.Parallel()
 	inMemory := func(n int64) func(*Config) { return func(c *Config) { c.CustomersInMemory = n } }
 	contacts := func(kind string) (all []machine.OutcomeInput) {
 		for i := range 500 {

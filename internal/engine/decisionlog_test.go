@@ -71,6 +71,7 @@ func (n *node) logs(id string) bool {
 }
 
 func TestDecisionsAreLogged(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	line := n.model("line", decision.LogisticRegression, "modelState", `{"bias":0,"weights":{"x":1,"price":-1}}`)
 	bandit := n.model("bandit", decision.ThompsonBandit, "family", `"bandits"`)
@@ -128,6 +129,7 @@ func TestDecisionsAreLogged(t *testing.T) {
 
 // A query reads the files of one format. Without the outcomes it would find that nobody accepts.
 func TestEachFormatHasTheOutcomesOfItsDecisions(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	formats := []string{"parquet", "ndjson"}
 	models := map[string]string{}
@@ -164,6 +166,7 @@ func TestEachFormatHasTheOutcomesOfItsDecisions(t *testing.T) {
 // Evidence makes another order of a bandit's draws: their probabilities are not
 // known then.
 func TestAdaptedBanditsHaveNoPropensity(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	bandit := n.model("bandit", decision.ThompsonBandit, "learningConfig", `{"adaptive":"ladder"}`)
 	n.log(catalogue.DecisionLogOf{ModelID: bandit.ID}, true, 100)
@@ -176,6 +179,7 @@ func TestAdaptedBanditsHaveNoPropensity(t *testing.T) {
 }
 
 func TestASampleIsLogged(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.EpsilonGreedy)
 	n.log(catalogue.DecisionLogOf{ModelID: m.ID}, true, 25)
@@ -205,6 +209,7 @@ func TestASampleIsLogged(t *testing.T) {
 // A model's own setting wins over its family's, and both survive a restart, from
 // the log and from a snapshot.
 func TestWhoseDecisionsAreLogged(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	a := n.model("a", decision.Scorecard, "family", `"f"`)
 	b := n.model("b", decision.Scorecard, "family", `"f"`)
@@ -269,6 +274,7 @@ func TestWhoseDecisionsAreLogged(t *testing.T) {
 
 // Each node logs what it served and acknowledged; together it is everything, once.
 func TestNodesLogWhatTheyServe(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t, quick)
 	m := nodes[0].model("m", decision.EpsilonGreedy)
 	nodes[0].log(catalogue.DecisionLogOf{ModelID: m.ID}, true, 100)
@@ -295,6 +301,7 @@ func TestNodesLogWhatTheyServe(t *testing.T) {
 }
 
 func TestADeletedTenantsDecisionsGo(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.Scorecard)
 	n.log(catalogue.DecisionLogOf{ModelID: m.ID}, true, 100)

@@ -13,6 +13,7 @@ import (
 
 // 100 customers see offer b, and 20 take it. Its rate is 0.2, or its doubts say by how much it is not.
 func TestTheRateOfAnOfferIsTrueOrInDoubt(t *testing.T) {
+	t.Parallel()
 	page := func(s shop) {
 		ids := s.visits(100)
 		s.report(ids, "impression", "a", "b")

@@ -88,8 +88,14 @@ func openWithLog(t testing.TB, dir string, log zerolog.Logger, change ...func(*C
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	n := &node{t: t, Engine: e, dir: dir, ctx: ctx, tenant: "t1", rng: rand.New(rand.NewPCG(1, 2)), options: change}
-	t.Cleanup(func() { n.stop(); cancel() })
+	cleanup(t, func() { n.stop(); cancel() })
 	return n
+}
+
+// cleanup is t.Cleanup, but it lets go of f. Package testing holds the functions of
+// parallel tests until the last test ends, and with them gigabytes of stopped engines.
+func cleanup(t testing.TB, f func()) {
+	t.Cleanup(func() { f(); f = nil })
 }
 
 // fresh is a node of an empty directory with the tenant t1.

@@ -22,6 +22,7 @@ import (
 // An erased customer is in no list, no training and no summary, also after a restart
 // from the log and from a snapshot; the audit log tells of it without the customer's id.
 func TestErasedCustomersAreGone(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(70)...) // of the customers c0 to c6
 	if _, err := n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"); err != nil {
@@ -75,6 +76,7 @@ func TestErasedCustomersAreGone(t *testing.T) {
 
 // Nothing is written after the erasure. The history's files take a minute, and have their own test.
 func TestAnErasedIDLeavesTheDataDirectory(t *testing.T) {
+	t.Parallel()
 	const id = "only-Zq7customer"
 	n := fresh(t)
 	n.decideAs("open", n.model("m", decision.ContextualBandit).ID, id)
@@ -117,6 +119,7 @@ func TestAnErasedIDLeavesTheDataDirectory(t *testing.T) {
 // A category is a part of what a model has learned: a training after the erasure removes it.
 // Earlier versions still have it, so only the export of a new model is without it.
 func TestATrainingRemovesAnErasedCategory(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.ContextualBandit)
 	only := outcome("click", "erased", "o1")
@@ -148,6 +151,7 @@ func TestATrainingRemovesAnErasedCategory(t *testing.T) {
 
 // A lake that begins after an erasure has nothing to remove: it never gets the customer.
 func TestErasureBeforeTheLakeBegins(t *testing.T) {
+	t.Parallel()
 	n, dir := fresh(t), t.TempDir()
 	n.record(mixed(70)...)
 	must(n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"))
@@ -159,6 +163,7 @@ func TestErasureBeforeTheLakeBegins(t *testing.T) {
 }
 
 func TestSilenceEndsWithItsTenant(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.decideAs("silent", n.model("m", decision.ContextualBandit).ID, "C1")
 	operator := core.Write{Principal: core.Principal{Role: decision.RoleOperator}}
@@ -175,6 +180,7 @@ func TestSilenceEndsWithItsTenant(t *testing.T) {
 
 // Neither a restart nor a repeated outcome changes what an erasure left.
 func TestAnErasedCustomerReturns(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	id := n.model("m", decision.ContextualBandit).ID
 	n.log(catalogue.DecisionLogOf{ModelID: id}, true, 100)
@@ -202,6 +208,7 @@ func TestAnErasedCustomerReturns(t *testing.T) {
 
 // An erasure removes the visitor with the customer's id from the tenant's optimizations. What was counted stays.
 func TestAnErasedCustomerIsNoVisitor(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	const id = "somebody@example.com"
 	o := n.optimization(page("mab", 0))

@@ -46,6 +46,7 @@ func (n *node) payloads(tenant string) string {
 
 // Whatever changes for the outside makes its events, and nothing else does.
 func TestWhatMakesEvents(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.newTenant("t2")
 	var m, other *catalogue.Model
@@ -129,6 +130,7 @@ func must2[A, B any](_ A, _ B, err error) {
 // An alert that opens or closes is an event, with what the model is called, also
 // where its model was deleted.
 func TestAlertsMakeEvents(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m, other := n.oneSided("m"), n.oneSided("other")
 	before := n.head()
@@ -174,6 +176,7 @@ func TestAlertsMakeEvents(t *testing.T) {
 // The events alone tell who is champion, at any moment, for any history of the
 // registry; and three nodes have the same ones.
 func TestChampionsFollowFromEvents(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	var models []string
 	for i := range 6 {
@@ -234,6 +237,7 @@ func TestChampionsFollowFromEvents(t *testing.T) {
 
 // Who listens is woken for the events of his tenant, and for no others.
 func TestListeners(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.newTenant("t2")
 	ours, theirs := n.Notifications.Listen("t1"), n.Notifications.Listen("t2")
@@ -256,6 +260,7 @@ func TestListeners(t *testing.T) {
 }
 
 func TestAPrincipalThatHolds(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	k, _, err := n.Access.CreateKey(n.ctx, n.w(), "k", "viewer", now()+60_000, nil)
 	if err != nil {
@@ -281,6 +286,7 @@ func TestAPrincipalThatHolds(t *testing.T) {
 // experiment that caused it, and in the experiment's own; so is one that the guard
 // refuses, which changes no status.
 func TestExperimentsTellTheirPromotions(t *testing.T) {
+	t.Parallel()
 	for _, refused := range []bool{false, true} {
 		n := fresh(t)
 		champion, challenger := n.rivals()

@@ -30,6 +30,7 @@ func (n *node) evidenceOf(id string, scope evidence.Scope) (text string) {
 
 // A client that sends acceptances alone, half of them after their silence has counted.
 func TestEvidenceCountsSilenceBeforeTheWindowEnds(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	model := func(key, mode string) string {
 		return n.model(key, decision.Scorecard, "family", `"f"`, "config", halfCard, "learningConfig", `{"adaptive":"`+mode+`","reward":{"silence":"negative"}}`).ID
@@ -69,6 +70,7 @@ func TestEvidenceCountsSilenceBeforeTheWindowEnds(t *testing.T) {
 
 // A silence is scored with the customer's history, as an answer is.
 func TestBlendScoresSilenceWithTheHistory(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	card := `{"baseScore":30,"rules":[{"field":"interaction.impressions","operator":"gte","value":1,"points":40}]}`
 	m := n.model("m", decision.Scorecard, "config", card, "interactionFeatures", `{"features":["impressions"]}`, "learningConfig", `{"adaptive":"blend","reward":{"silence":"negative"}}`)
@@ -89,6 +91,7 @@ func TestBlendScoresSilenceWithTheHistory(t *testing.T) {
 }
 
 func TestUndoTakesAnImportOutOfTheEvidence(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	model := func(key, mode string) string {
 		return n.model(key, decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"`+mode+`"}`).ID
@@ -137,6 +140,7 @@ func (n *node) applyAtLevel(level uint8) {
 
 // An older node counts neither silence early nor imports apart, and cannot read evidence that does.
 func TestEvidenceWaitsForItsLevel(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	n.applyAtLevel(12)
 	n.record(imported("july", in(5, "click", travel.ID, "")...)...)
@@ -167,6 +171,7 @@ func TestEvidenceWaitsForItsLevel(t *testing.T) {
 // A wrong file answers open decisions, some of them after their silence has counted. After its undo
 // they are open again: the corrected file answers some, and the others end in silence.
 func TestUndoOpensTheDecisionsOfAnImportAgain(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"ladder","reward":{"silence":"negative"}}`)
 	var yeses []machine.OutcomeInput
@@ -194,6 +199,7 @@ func TestUndoOpensTheDecisionsOfAnImportAgain(t *testing.T) {
 
 // No node remembers a decision after its window, so its silence cannot be recorded any more.
 func TestUndoCountsTheDecisionsThatItCannotOpen(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"reward":{"silence":"negative"}}`)
 	old, other := outcome("accept", "c", travel.ID), outcome("accept", "c", travel.ID)
@@ -215,6 +221,7 @@ func (n *node) wantRates(when, modelID string, yes, no int) {
 
 // A lost decision is in no rate, so that the outcome that is sent for it counts once.
 func TestALateUndoPutsNoSilenceBack(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"ladder","reward":{"silence":"negative"}}`)
 	n.record(in(1, "accept", travel.ID, "")...)
@@ -237,6 +244,7 @@ func TestALateUndoPutsNoSilenceBack(t *testing.T) {
 // The corrected file comes before the undo of the wrong one. Its answers are no labels, which the undo
 // says. Their decisions are not silent, and are open again when the corrected file is undone too.
 func TestUndoTellsOfOtherAnswers(t *testing.T) {
+	t.Parallel()
 	for _, wrong := range []string{"dismiss", "accept"} {
 		n := fresh(t, quick)
 		m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"ladder","reward":{"silence":"negative"}}`)
@@ -274,6 +282,7 @@ func TestUndoTellsOfOtherAnswers(t *testing.T) {
 
 // Clients may date outcomes up to a day ahead. All other evidence must not fade until then.
 func TestAnOutcomeOfTheFutureFadesNoEvidence(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	model := func(key string) string {
 		return n.model(key, decision.Scorecard, "config", halfCard, "learningConfig", `{"adaptive":"ladder","evidenceHalfLifeDays":0.05}`).ID
@@ -292,6 +301,7 @@ func TestAnOutcomeOfTheFutureFadesNoEvidence(t *testing.T) {
 
 // The decisions that are open then have their silence in the evidence already.
 func TestSilenceThatIsSwitchedOffAndOnCountsOnce(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	config := func(silence string) string { return `{"adaptive":"ladder","reward":{"silence":"` + silence + `"}}` }
 	m := n.model("m", decision.Scorecard, "config", halfCard, "learningConfig", config("negative"))

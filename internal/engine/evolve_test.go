@@ -38,6 +38,7 @@ func healthy(t *testing.T) func(*Config) {
 // Every type, with every way to configure its evolution, is upgraded to what the
 // ladder says, or refused with the reason.
 func TestUpgrades(t *testing.T) {
+	t.Parallel()
 	for _, worker := range []bool{false, true} {
 		var change []func(*Config)
 		if worker {
@@ -73,6 +74,7 @@ func TestUpgrades(t *testing.T) {
 
 // The new model has what the old one learns from and nothing of what it is.
 func TestUpgradeTakesAlong(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(120)...)
 	old := n.model("m", decision.Bayesian, "family", `"fam"`, "description", `"d"`, "predictors", `["x",{"field":"y","selected":false}]`, "targetField", `"bought"`,
@@ -159,6 +161,7 @@ func TestUpgradeTakesAlong(t *testing.T) {
 
 // The progress is that of the specification, by hand.
 func TestProgress(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for i, tc := range []struct {
 		kind    decision.ModelType
@@ -206,6 +209,7 @@ func TestProgress(t *testing.T) {
 }
 
 func TestEvolutionConfigIsChecked(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.Bayesian)
 	for config, path := range map[string]string{
@@ -246,6 +250,7 @@ func (n *node) evolving(v *training.Evolver) {
 // A model that is ready after a training is upgraded, the new one trained and
 // registered as challenger, once; the champion stays, also through a restart.
 func TestModelsEvolve(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(300)...)
 	const config = `{"autoEvolve":true,"targetTier":"logistic_regression","thresholds":{"bayesianSamples":50,"logisticSamples":100}}`
@@ -302,6 +307,7 @@ func TestModelsEvolve(t *testing.T) {
 
 // The leader evolves by itself; the others do not.
 func TestTheLeaderEvolves(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	n := nodes[0]
 	n.record(mixed(300)...)
@@ -332,6 +338,7 @@ func TestTheLeaderEvolves(t *testing.T) {
 
 // Without a worker a model waits for the last rung, and takes it when there is one.
 func TestEvolutionWaitsForTheWorker(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(200)...)
 	m := n.model("m", decision.LogisticRegression, "evolutionConfig", `{"autoEvolve":true,"thresholds":{"gradientBoostedSamples":10}}`)

@@ -13,6 +13,7 @@ import (
 
 // Each model has 300 answers on each of four days. The percentages of yeses are those of the days.
 func TestDaysHoldBackAPromotion(t *testing.T) {
+	t.Parallel()
 	const day = decision.Time(24 * 3600 * 1000)
 	for name, c := range map[string]struct {
 		champion, challenger [4]int

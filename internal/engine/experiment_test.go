@@ -97,6 +97,7 @@ func (n *node) resultsAt(id string, at decision.Time) experiments.Results {
 // the family's; a change of the split moves nobody who was assigned before; who
 // was not follows it. Each customer is counted once, whatever nodes were asked.
 func TestNodesAssignAlike(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	champion, challenger := nodes[0].rivals()
 	x := nodes[1].experiment(definition("e", "active", champion.ID, 80, challenger.ID, 20))
@@ -170,6 +171,7 @@ func TestNodesAssignAlike(t *testing.T) {
 // A customer who was served just before the change of a split is told of too late
 // for it, and keeps the variant all the same once that has landed.
 func TestLateCustomersKeepTheirVariant(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	champion, challenger := n.rivals()
 	x := n.experiment(definition("e", "active", champion.ID, 100, challenger.ID, 0))
@@ -196,6 +198,7 @@ func TestLateCustomersKeepTheirVariant(t *testing.T) {
 // What an experiment knows is the same after a restart from the log, from a
 // snapshot, and when the whole log is replayed.
 func TestExperimentsSurvive(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, unmonitored)
 	champion, challenger := n.rivals()
 	x := n.experiment(definition("e", "active", champion.ID, 50, challenger.ID, 50))
@@ -255,6 +258,7 @@ func TestExperimentsSurvive(t *testing.T) {
 // customer's; what has no label, happened before the start, or comes while the
 // experiment is not active counts for none.
 func TestOutcomesCountForTheirVariant(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	champion, challenger := n.rivals()
 	other := n.points("other", "g", 3)
@@ -347,6 +351,7 @@ func (n *node) won(champion, challenger *catalogue.Model, more string) *catalogu
 }
 
 func TestWinnerIsPromotedOnce(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	champion, challenger := n.rivals()
 	x := n.won(champion, challenger, "")
@@ -388,6 +393,7 @@ func TestWinnerIsPromotedOnce(t *testing.T) {
 // What the guard refuses is noted, not tried again, and considered again after
 // somebody has changed the experiment.
 func TestGuardRefusesTheWinner(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	champion, challenger := n.rivals()
 	if _, _, err := n.Registry.UpdateModel(n.ctx, n.w(), challenger.ID, catalogue.ModelFields{Metrics: json.RawMessage(`{"psi.age":0.5}`)}); err != nil {
@@ -424,6 +430,7 @@ func TestGuardRefusesTheWinner(t *testing.T) {
 
 // Every change of status, from every one.
 func TestExperimentStatuses(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	champion, challenger := n.rivals()
 	ways := map[string][]string{ // how to come to a status
@@ -463,6 +470,7 @@ func TestExperimentStatuses(t *testing.T) {
 }
 
 func TestExperimentsAreChecked(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	champion, challenger := n.rivals()
 	stranger := n.points("stranger", "g", 3)
@@ -505,6 +513,7 @@ func TestExperimentsAreChecked(t *testing.T) {
 // A model that a running experiment uses is deleted only by force, which ends the
 // experiment; so does everything that takes the champion's place from it.
 func TestExperimentsEndWithTheirModels(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		do     func(n *node, champion, challenger *catalogue.Model) error
 		reason string
@@ -552,6 +561,7 @@ func TestExperimentsEndWithTheirModels(t *testing.T) {
 // A challenger that cannot score is stood in for by the champion, whose answer is
 // not one of the experiment.
 func TestChampionStandsIn(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	champion, challenger := n.rivals()
 	n.experiment(definition("e", "active", champion.ID, 0, challenger.ID, 100))
@@ -573,6 +583,7 @@ func TestChampionStandsIn(t *testing.T) {
 // All models score the sampled requests, and their scores are compared; the
 // answers are not touched. What finds no room is counted.
 func TestShadowScores(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, func(c *Config) { c.ShadowShare = 1 })
 	champion := n.model("one", decision.Scorecard, "family", `"f"`, "config", `{"rules":[{"field":"x","operator":"gt","value":0.5,"points":1}]}`)
 	challenger := n.points("two", "f", 2)
@@ -631,6 +642,7 @@ func TestAssignmentAllocs(t *testing.T) {
 }
 
 func TestAPauseInAFamilyWithoutChampion(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	one, two := n.points("one", "f", 1), n.points("two", "f", 2)
 	x := n.experiment(definition("e", "active", one.ID, 1, two.ID, 99))

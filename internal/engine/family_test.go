@@ -33,6 +33,7 @@ func (n *node) decideAs(id, model, customer string) {
 
 // Two families use one id, in each order and at each pair of nodes.
 func TestAFamilyCannotReplaceTheDecisionOfAnother(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	n := nodes[0]
 	models := [2]string{n.model("a", decision.EpsilonGreedy).ID, n.model("b", decision.EpsilonGreedy).ID}
@@ -66,6 +67,7 @@ func TestAFamilyCannotReplaceTheDecisionOfAnother(t *testing.T) {
 // Another family's key knows the id and the customer. The outcomes come from the key that ranked, and
 // from a third one, for which nothing tells the decisions apart.
 func TestAKeyFindsItsOwnDecision(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	n := nodes[0]
 	own, foreign := n.model("a", decision.EpsilonGreedy).ID, n.model("b", decision.EpsilonGreedy).ID
@@ -96,6 +98,7 @@ func TestAKeyFindsItsOwnDecision(t *testing.T) {
 }
 
 func TestAFamilyCannotAnswerTheDecisionOfAnother(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.EpsilonGreedy, "learningConfig", `{"reward":{"silence":"negative"}}`)
 	other := n.model("other", decision.EpsilonGreedy)
@@ -117,6 +120,7 @@ func TestAFamilyCannotAnswerTheDecisionOfAnother(t *testing.T) {
 }
 
 func TestTheOutcomeOfALostDecisionStaysInItsFamily(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m, other := n.model("m", decision.EpsilonGreedy), n.model("other", decision.EpsilonGreedy)
 	id, _ := n.decide(m.ID, "C7", travel)

@@ -30,6 +30,7 @@ func (n *node) returning(customers, visits int) {
 }
 
 func TestATrainingHoldsOutCustomers(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	n.returning(100, 10)
 	for _, kind := range []decision.ModelType{decision.Bayesian, decision.LogisticRegression, decision.OnlineLearner} {
@@ -45,6 +46,7 @@ func TestATrainingHoldsOutCustomers(t *testing.T) {
 }
 
 func TestATrainingOnFewCustomersHoldsOutRows(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	n.returning(10, 40)
 	if m := n.train(n.model("m", decision.Bayesian).ID).Metrics; m.Evaluation != learn.EvaluationHoldout || m.HeldOutBy != learn.ByRow || m.SampleCount < 50 {

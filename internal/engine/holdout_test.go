@@ -16,6 +16,7 @@ import (
 // Everyone sees the baseline. The rate rises when the holdout falls, and that is no lift: not in
 // the engine's own store, not in files, not after a restart.
 func TestLiftAfterAChangeOfTheHoldout(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	n := fresh(t, func(c *Config) { c.Warehouse.Dir = root })
 	o, percent := n.optimization(page(optimization.MAB, 50)), 5.0
@@ -68,6 +69,7 @@ func TestLiftAfterAChangeOfTheHoldout(t *testing.T) {
 
 // Files show the baseline to a fifth of the visitors, where half should be held out.
 func TestLiftFromFilesNeedsAHoldout(t *testing.T) {
+	t.Parallel()
 	for column, want := range map[string]bool{"is_holdout": true, "other": false} {
 		root := t.TempDir()
 		n := fresh(t, func(c *Config) { c.Warehouse.Dir = root })

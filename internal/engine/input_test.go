@@ -11,6 +11,7 @@ import (
 // A model that a wrong value spoilt forgets that input alone and goes on with the
 // others.
 func TestOneInputIsReset(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for _, kind := range []decision.ModelType{decision.Bayesian, decision.OnlineLearner, decision.LogisticRegression} {
 		m := n.model("m-"+string(kind), kind, "learningConfig", `{"autoLearn":true}`)

@@ -46,6 +46,7 @@ func (n *node) newest() decision.Outcome {
 }
 
 func TestAnOutcomeNeedsOnlyItsDecision(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.OnlineLearner)
 	id, first := n.decide(m.ID, "C7", travel, cashback)
@@ -77,6 +78,7 @@ func TestAnOutcomeNeedsOnlyItsDecision(t *testing.T) {
 }
 
 func TestOutcomesOfUnknownDecisions(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	silent := n.model("silent", decision.EpsilonGreedy, "learningConfig", `{"reward":{"silence":"negative"}}`)
 	plain := n.model("plain", decision.EpsilonGreedy)
@@ -125,6 +127,7 @@ func (n *node) forget() {
 // The first outcome that a model takes for a label is the decision's label, and each model
 // has its own idea of labels.
 func TestADecisionHasOneLabel(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	byDefault := n.model("default", decision.EpsilonGreedy, "family", `"f"`)
 	byConversion := n.model("conversion", decision.EpsilonGreedy, "family", `"f"`, "outcomeWeights", `{"click":0,"convert":1,"dismiss":-1}`)
@@ -154,6 +157,7 @@ func TestADecisionHasOneLabel(t *testing.T) {
 
 // What docs/decisions.md says of a page with several offers: the customer closes one and accepts another.
 func TestAPageWithSeveralOffers(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		closes, weights string
 		learned, tested uint64 // successes
@@ -182,6 +186,7 @@ func (n *node) respond2(decisionID, kind string) {
 
 // An outcome of a decision teaches the family that decided; a filter may widen that.
 func TestOutcomesTeachTheFamilyThatDecided(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	mine := n.model("mine", decision.EpsilonGreedy, "family", `"f"`)
 	sibling := n.model("sibling", decision.EpsilonGreedy, "family", `"f"`)
@@ -230,6 +235,7 @@ func TestOutcomesTeachTheFamilyThatDecided(t *testing.T) {
 // Decisions of which some are clicked: with silence as a negative the true rates are
 // learned, online and from the history alike.
 func TestImpressionsAndClicksAreLearnedAtTheirRates(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	silence := `{"reward":{"window":"1h","silence":"negative"}}`
 	online := n.model("online", decision.EpsilonGreedy, "family", `"f"`, "learningConfig", silence)
@@ -286,6 +292,7 @@ func TestImpressionsAndClicksAreLearnedAtTheirRates(t *testing.T) {
 // A label that comes while the silence of its decision is recorded counts for nothing, and
 // neither does a silence that comes after a label.
 func TestSilenceAndALateLabel(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.EpsilonGreedy, "learningConfig", `{"reward":{"silence":"negative"}}`)
 	first, _ := n.decide(m.ID, "C1", travel)
@@ -314,6 +321,7 @@ func TestSilenceAndALateLabel(t *testing.T) {
 }
 
 func TestDecisionsOutliveARestart(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.EpsilonGreedy)
 	id, _ := n.decide(m.ID, "C7", travel)
@@ -326,6 +334,7 @@ func TestDecisionsOutliveARestart(t *testing.T) {
 // An outcome finds its decision from any node; when the node that decided is down it is
 // recorded with what it brings, and two labels at once count once.
 func TestOutcomesArriveAtOtherNodes(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	m := nodes[0].model("m", decision.EpsilonGreedy, "learningConfig", `{"reward":{"silence":"negative"}}`)
 	for _, n := range nodes[1:] {
@@ -378,6 +387,7 @@ func fieldsOfFamily(family *string) catalogue.ModelFields {
 
 // Its id has the mark of the family, as one that is drawn has.
 func TestALateOutcomeOfAKeyedRankingStaysInItsFamily(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.ThompsonBandit, "family", `"f"`)
 	n.model("other", decision.ThompsonBandit, "family", `"g"`)

@@ -90,6 +90,7 @@ func (n *node) wantLake(dir string) {
 
 // The lake has each interaction once, as it was, over restarts, at any time.
 func TestLakeHasEachInteractionOnce(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := fresh(t, into(dir))
 	full := machine.OutcomeInput{Outcome: decision.Outcome{
@@ -137,6 +138,7 @@ func TestLakeHasEachInteractionOnce(t *testing.T) {
 
 // What is erased, undone or deleted goes from the lake, and nothing else.
 func TestLakeForgets(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := fresh(t, into(dir))
 	imported := outcome("click", "bob", "o1")
@@ -164,6 +166,7 @@ func TestLakeForgets(t *testing.T) {
 
 // The history waits for the lake with what is too old, and the lake takes it later.
 func TestHistoryWaitsForTheLake(t *testing.T) {
+	t.Parallel()
 	parent := t.TempDir()
 	dir := filepath.Join(parent, "lake")
 	few := func(c *Config) { into(dir)(c); c.Limits.MaxHistoryRows = 100; c.MaxDrop = 1 }
@@ -195,6 +198,7 @@ func TestHistoryWaitsForTheLake(t *testing.T) {
 
 // A training on the lake learns what one on the history does. They have other seeds.
 func TestTrainOnTheLake(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := fresh(t, into(dir))
 	n.record(mixed(400)...)
@@ -214,6 +218,7 @@ func TestTrainOnTheLake(t *testing.T) {
 
 // The files lose erased customers and undone imports later. A training leaves them out at once.
 func TestTrainOnALakeThatIsYetToForget(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	url, headers := worker(t, stump, "lake")
 	n := fresh(t, into(dir), withWorker(url), func(c *Config) { c.Lake.RemoveAfter = time.Hour })
@@ -249,6 +254,7 @@ func TestTrainOnALakeThatIsYetToForget(t *testing.T) {
 
 // A worker that can read the lake is told where the rows are, and gets none.
 func TestTheWorkerReadsTheLake(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	url, headers := worker(t, stump, "lake")
 	n := fresh(t, into(dir), withWorker(url))
@@ -290,6 +296,7 @@ func TestLakeInABucket(t *testing.T) {
 
 // Another cluster's lake is not touched.
 func TestLakeOfAnotherCluster(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := fresh(t, into(dir))
 	n.record(mixed(5)...)
@@ -302,6 +309,7 @@ func TestLakeOfAnotherCluster(t *testing.T) {
 
 // Leaders come and go while outcomes come in.
 func TestLakeOverLeaders(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	nodes := trio(t, into(dir), func(c *Config) { c.Lake.Succession = time.Second })
 	for range 3 {
@@ -322,6 +330,7 @@ func TestLakeOverLeaders(t *testing.T) {
 
 // The decisions that are logged are in the lake, without those of erased customers.
 func TestLakeHasDecisions(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := fresh(t, into(dir), func(c *Config) { c.Decisions.FileAge, c.Decisions.Flush = 20*time.Millisecond, time.Millisecond })
 	m := n.model("line", decision.LogisticRegression, "modelState", `{"bias":0,"weights":{"x":1}}`)
@@ -355,6 +364,7 @@ func TestLakeHasDecisions(t *testing.T) {
 
 // A tenant does not read the files of a deleted one with its id.
 func TestLakeOfADeletedTenantIsNotRead(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := fresh(t, into(dir), func(c *Config) { c.Lake.RemoveAfter = time.Hour })
 	n.record(mixed(30)...)
@@ -369,6 +379,7 @@ func TestLakeOfADeletedTenantIsNotRead(t *testing.T) {
 
 // After a restore the lake loses what the backup does not have, also if nothing is recorded.
 func TestLakeAfterARestore(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := fresh(t, into(dir))
 	n.record(mixed(10)...)
@@ -382,6 +393,7 @@ func TestLakeAfterARestore(t *testing.T) {
 
 // A tenant does not read the files of one with its id that was made after the restored backup.
 func TestLakeOfATenantThatARestoreLostIsNotRead(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := fresh(t, into(dir))
 	n.record(mixed(10)...)
@@ -412,6 +424,7 @@ func TestLakeOfATenantThatARestoreLostIsNotRead(t *testing.T) {
 
 // The history waits for a lake from the start, and the lag counts, also if nothing was ever written.
 func TestLakeThatWasNeverWritten(t *testing.T) {
+	t.Parallel()
 	for name, obstacle := range map[string]string{"no directory": "lake", "of another cluster": "lake/lake.json"} {
 		t.Run(name, func(t *testing.T) {
 			parent := t.TempDir()
@@ -437,6 +450,7 @@ func TestLakeThatWasNeverWritten(t *testing.T) {
 
 // The history waits for the lake while the first leader may not write yet.
 func TestLakeBeginsBeforeTheLeaderWrites(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := trio(t, into(dir), func(c *Config) { c.Lake.Succession = time.Hour })[0]
 	until(t, n.ctx, func() bool { return core.Part[*lake.Lake](n.Core).State().ID != "" })

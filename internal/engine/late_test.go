@@ -16,6 +16,7 @@ import (
 
 // Every third customer of the champion buys at once, every second of the challenger after the window.
 func TestLateAnswersAreShown(t *testing.T) {
+	t.Parallel()
 	withBothIDs(t, func(t *testing.T, clientIDs bool) {
 		n := fresh(t, quick).naming(clientIDs)
 		a, b := n.windowed("a", decision.ContextualBandit, "f", "1h"), n.windowed("b", decision.ContextualBandit, "f", "1h")
@@ -62,6 +63,7 @@ func TestLateAnswersAreShown(t *testing.T) {
 
 // Without silence nothing is recorded of a decision before its answer.
 func TestAForgottenDecisionIsNoSample(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick).naming(true)
 	a, b := n.windowed("a", decision.EpsilonGreedy, "f", "1h"), n.windowed("b", decision.EpsilonGreedy, "f", "1h")
 	earlier, _ := n.decide(a.ID, "c", travel)

@@ -22,6 +22,7 @@ import (
 // A node that runs short of memory refuses what would make it grow, goes on scoring and
 // deleting, and takes all writes again when there is room.
 func TestShortMemoryRefusesGrowth(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else looks
 	m := n.model("m", decision.ThompsonBandit)
 	other := n.model("other", decision.ThompsonBandit)
@@ -131,6 +132,7 @@ func TestATenantHasAQuotaOfMemory(t *testing.T) {
 
 // What models and optimizations are charged survives a restart, and ends with their tenant.
 func TestChargesEndWithTheirTenant(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.model("m", decision.ContextualBandit)
 	n.model("configured", decision.ThompsonBandit, "metrics", `{"note":"`+strings.Repeat("x", 10_000)+`"}`)
@@ -157,6 +159,7 @@ func TestChargesEndWithTheirTenant(t *testing.T) {
 
 // The silence of a tenant beyond its quota is dropped, and does not hold up that of others.
 func TestSilenceNextToATenantBeyondItsQuota(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick, func(c *Config) { c.MaxMemory = 0 })
 	m := n.model("m", decision.ContextualBandit)
 	n.newTenant("large")
@@ -181,6 +184,7 @@ func TestSilenceNextToATenantBeyondItsQuota(t *testing.T) {
 
 // A deletion frees the model at once. While memory runs short no outcome comes that could do it.
 func TestADeletedModelIsFreed(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.ContextualBandit)
 	n.record(outcome("click", "c", "o"))
@@ -195,6 +199,7 @@ func TestADeletedModelIsFreed(t *testing.T) {
 
 // Growth between two measurements of the live memory is bounded, however many tenants write at once.
 func TestTenantsTogetherDoNotOverfillANode(t *testing.T) {
+	t.Parallel()
 	const limit, free = 100 << 20, 10 << 20
 	for _, tenants := range []int{1, 30} {
 		n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else sets the room

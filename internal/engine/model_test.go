@@ -24,6 +24,7 @@ func manyKeys(n int) string {
 func quoted(n int) string { return `"` + strings.Repeat("é", n) + `"` }
 
 func TestInvalidModels(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.model("taken", decision.EpsilonGreedy)
 	stays := n.model("stays", decision.EpsilonGreedy, "config", `{"epsilon":0}`, "modelState", `{"arms":{"o":{"totalReward":1,"pulls":2}}}`)
@@ -98,6 +99,7 @@ func TestInvalidModels(t *testing.T) {
 }
 
 func TestModelLife(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression,
 		"modelState", `{"bias":-3.5,"weights":{"credit_score":0.005,"income":0.00002,"age":0.01}}`, "description", `"d"`)
@@ -160,6 +162,7 @@ func TestModelLife(t *testing.T) {
 // A configuration that the learned state cannot go on under is refused; the
 // model keeps both.
 func TestAConfigurationMustFitTheState(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.OnlineLearner)
 	n.record(mixed(60)...)
@@ -188,6 +191,7 @@ func TestAConfigurationMustFitTheState(t *testing.T) {
 // The same idempotency key and content give the first answer, whatever happened
 // since; another content is a conflict and does nothing.
 func TestRepeatedCommands(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	f := fields(t, "m", decision.EpsilonGreedy, "outcomeWeights", "null", "config", `{"epsilon":0}`)
 	first, r1, err := n.Registry.CreateModel(n.ctx, n.keyed("a", 1), f)
@@ -259,6 +263,7 @@ func TestRepeatedCommands(t *testing.T) {
 // An idempotency key whose answer is forgotten makes another API key: one secret
 // must never stand for two keys.
 func TestAForgottenIdempotencyKeyMakesAnotherSecret(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, func(c *Config) { c.Limits.MaxAnswerBytes = 1 })
 	k1, _, err := n.Access.CreateKey(n.ctx, n.keyed("k", 1), "a", "viewer", 0, nil)
 	if err != nil {
@@ -282,6 +287,7 @@ func TestAForgottenIdempotencyKeyMakesAnotherSecret(t *testing.T) {
 }
 
 func TestPages(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for i := range 5 {
 		n.model(fmt.Sprintf("m%d", i), decision.EpsilonGreedy)
@@ -323,6 +329,7 @@ func TestPages(t *testing.T) {
 }
 
 func TestConfigNamesEveryProblem(t *testing.T) {
+	t.Parallel()
 	err := (&Config{OperatorKey: "short"}).Validate()
 	for _, want := range []string{"MaxHistoryRows", "MaxHistoryDays", "MaxSummaryCustomers", "MaxAnswerBytes", "TrainWorkers", "operator key", "node_id", "data_dir"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -337,6 +344,7 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 // A learningConfig with a misspelt member, or with a schedule that nothing would follow, is
 // refused, on a change too.
 func TestLearningConfigIsChecked(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.Bayesian, "learningConfig", `{"autoLearn":true,"filter":{"offerIds":["o"]},"reward":{"window":"2h"},"learnMode":"scheduled","learnSchedule":"@daily"}`)
 	for config, path := range map[string]string{

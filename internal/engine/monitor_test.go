@@ -35,6 +35,7 @@ func (n *node) monitoring(id string) monitoring.Report {
 // What was served and what followed is known after it was told, also after a
 // restart from a snapshot, and from the log alone.
 func TestMonitoring(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	a := n.model("a", decision.LogisticRegression)
 	at := now()
@@ -83,6 +84,7 @@ func TestMonitoring(t *testing.T) {
 }
 
 func TestMonitoringOfWhatIsGone(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.newTenant("other")
 	a := n.model("a", decision.LogisticRegression)
@@ -111,6 +113,7 @@ func TestMonitoringOfWhatIsGone(t *testing.T) {
 
 // A delta counts once however often it is told.
 func TestToldOnce(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	a := n.model("a", decision.LogisticRegression)
 	h := &command.Header{Kind: command.KindObserve, IdempotencyKey: "boot/1"}
@@ -127,6 +130,7 @@ func TestToldOnce(t *testing.T) {
 
 // A day after the training the inputs are measured; a training begins anew.
 func TestDriftsAreMeasured(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression)
 	n.record(mixed(300)...)
@@ -151,6 +155,7 @@ func TestDriftsAreMeasured(t *testing.T) {
 }
 
 func TestMonitoringOff(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, func(c *Config) { c.MonitorScores = 0 })
 	a := n.model("a", decision.LogisticRegression)
 	n.serve(a.ID, "", "c", "o", now())
@@ -165,6 +170,7 @@ func TestMonitoringOff(t *testing.T) {
 
 // A node serves, another takes the outcome, all show the same.
 func TestMonitoringOfACluster(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	m := nodes[0].model("m", decision.LogisticRegression)
 	at := now()
@@ -205,6 +211,7 @@ func TestMonitoringOfACluster(t *testing.T) {
 
 // A model that has learned chooses other offers than before. That is no drift.
 func TestTheChosenOfferIsNoDrift(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression)
 	visits := func(offer string, at decision.Time) {
@@ -226,6 +233,7 @@ func TestTheChosenOfferIsNoDrift(t *testing.T) {
 
 // Its scores are random numbers when it explores.
 func TestEpsilonGreedyHasNoLogLoss(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for kind, want := range map[decision.ModelType]bool{decision.EpsilonGreedy: false, decision.LogisticRegression: true} {
 		m := n.model(string(kind), kind)

@@ -8,6 +8,7 @@ import (
 )
 
 func TestAnOutcomeNamesItsNumbersThatCameAsText(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	row := func(income decision.Field, zip string) decision.Row {
 		income.Name = "income"

@@ -20,6 +20,7 @@ func (n *node) order(id string, offers ...string) (ranked []string) {
 // Nothing but the offer's id tells the outcomes apart: accepted at 0.7, 0.4 and
 // 0.1.
 func TestOffersAreRankedByTheirIDAlone(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	types := []decision.ModelType{decision.Bayesian, decision.OnlineLearner, decision.LogisticRegression}
 	ids := map[decision.ModelType]string{}

@@ -14,6 +14,7 @@ import (
 // Outcomes are counted by offer whatever model decided; a name that a ranking gives comes
 // into the log; a restart and a replay have the same.
 func TestOffersAreCounted(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, unmonitored)
 	n.record(mixed(300)...)
 	m := n.model("card", decision.Scorecard)

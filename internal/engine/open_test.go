@@ -217,6 +217,7 @@ func TestTrainingOfOpenDecisionsAfterACrash(t *testing.T) {
 
 // With -open-runs 20 -v it gives the table of docs/decisions.md.
 func TestTrainingOfOpenDecisionsAgainstTruth(t *testing.T) {
+	t.Parallel()
 	if *openRuns == 0 {
 		t.Skip("needs -open-runs")
 	}

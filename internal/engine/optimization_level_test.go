@@ -18,6 +18,7 @@ import (
 
 // While older builds may be members, a visitor's events make no room and a training stores no winner and no reading.
 func TestOptimizationsBelowLevel13(t *testing.T) {
+	t.Parallel()
 	backup, err := os.ReadFile(filepath.Join("testdata", "backup-1.praetor"))
 	if err != nil {
 		t.Fatal(err)

@@ -105,6 +105,7 @@ func (n *node) trainedModel(modelID string) *optimization.Model {
 // The state after a restart, from the log alone, from a snapshot and from both, is
 // the one before; visitors keep their variants, and a replay gives it again.
 func TestOptimizationsAfterARestart(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	a, b := n.optimization(page("cmab", 10)), n.optimization(page("mab", 0))
 	n.seen(a, 40, "a")
@@ -154,6 +155,7 @@ func TestOptimizationsAfterARestart(t *testing.T) {
 // Every node serves a visitor alike, whichever it was that recorded the exposure and
 // wherever the model was trained.
 func TestOptimizationsOnThreeNodes(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	o := nodes[0].optimization(page("cmab", 10))
 	var last core.Receipt
@@ -217,6 +219,7 @@ func TestOptimizationsOnThreeNodes(t *testing.T) {
 // One training of a model at a time, and what a change of the model meanwhile makes
 // of it.
 func TestTrainingsOfOneModel(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	o := n.optimization(page("mab", 0))
 	begin := func(node string) (*machine.BegunTraining, error) {
@@ -282,6 +285,7 @@ func TestTrainingsOfOneModel(t *testing.T) {
 func (n *node) ptr() *core.Write { w := n.w(); return &w }
 
 func TestAutoTrain(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	d := page("mab", 0)
 	d.AutoTrain = &optimization.AutoTrain{EveryObservations: 120}
@@ -327,6 +331,7 @@ func TestAutoTrain(t *testing.T) {
 
 // A deleted tenant leaves nothing, and a group has exposures of many tenants.
 func TestOptimizationsOfADeletedTenant(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.newTenant("t2")
 	mine := n.optimization(page("mab", 0))

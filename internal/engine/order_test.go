@@ -50,6 +50,7 @@ func withTable(t *testing.T, table []machine.OutcomeInput, order string) *node {
 
 // The offer a fell from 0.5 to 0.02, and b stays at 0.2.
 func TestTrainingFollowsDrift(t *testing.T) {
+	t.Parallel()
 	table := pastAnswers(3000, 3000, func(i int, offer string) float64 {
 		switch {
 		case offer == "b":
@@ -78,6 +79,7 @@ func TestTrainingFollowsDrift(t *testing.T) {
 
 // A row's interaction features are those of its time, in whatever order the rows came.
 func TestInteractionFeaturesOfAnImportInAnyOrder(t *testing.T) {
+	t.Parallel()
 	table := pastAnswers(1500, 150, func(int, string) float64 { return 0.15 })
 	for i := range len(table) / 7 {
 		table[7*i].Type = "impression"
@@ -107,6 +109,7 @@ func TestInteractionFeaturesOfAnImportInAnyOrder(t *testing.T) {
 
 // An imported model knows the offer by an attribute. Rankings bring it, and a recorded table may not.
 func TestTrainingWarnsOfAnOfferAttributeInSomeRows(t *testing.T) {
+	t.Parallel()
 	for order, without := range map[string]int{"oldest first": 0, "newest first": 150} {
 		table := pastAnswers(300, 300, func(int, string) float64 { return 0.3 })
 		for i := without; i < len(table); i++ {
@@ -121,6 +124,7 @@ func TestTrainingWarnsOfAnOfferAttributeInSomeRows(t *testing.T) {
 }
 
 func TestTrainingWarnsOfAnswersThatItLeavesOut(t *testing.T) {
+	t.Parallel()
 	const hour = 3_600_000
 	type row struct {
 		outcome, offer string
@@ -183,6 +187,7 @@ func contacts(fatigue bool) (all []machine.OutcomeInput) {
 
 // Where times give no order, a table that is sorted by its answers must not give them away.
 func TestInteractionFeaturesOfATableWithoutTimes(t *testing.T) {
+	t.Parallel()
 	f := func(name string, fatigue bool, order string, at func(int64) int64, warning string) {
 		t.Helper()
 		table := contacts(fatigue)
@@ -209,6 +214,7 @@ func TestInteractionFeaturesOfATableWithoutTimes(t *testing.T) {
 
 // A yes takes hours and a no a minute. The age of an answer's own impression must not give that away.
 func TestInteractionFeaturesOfAnswersAfterImpressions(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ ids, fatigue bool }{{true, false}, {false, false}, {false, true}} {
 		var table []machine.OutcomeInput
 		for i, answer := range contacts(c.fatigue) {

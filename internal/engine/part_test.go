@@ -8,6 +8,7 @@ import (
 
 // Every part is in the digest, and is restored from a snapshot as it was.
 func TestPartsSurviveASnapshot(t *testing.T) {
+	t.Parallel()
 	n := lived(t)
 	m := n.model("tried", decision.Scorecard)
 	n.experiment(definition("x", "active", m.ID, 100))

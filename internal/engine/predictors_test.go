@@ -12,6 +12,7 @@ import (
 )
 
 func TestPredictors(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(400)...)
 	m := n.model("m", decision.LogisticRegression)
@@ -38,6 +39,7 @@ func TestPredictors(t *testing.T) {
 // A sample is a share of the rows, spread over the entries and the same in every
 // scan.
 func TestSampledRows(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for range 20 {
 		n.record(mixed(500)...)
@@ -70,6 +72,7 @@ func TestSampledRows(t *testing.T) {
 // After a restore the inputs are compared with the rows of the training that came back. Those of a
 // later one may be what was wrong.
 func TestDriftIsAgainstTheRestoredTraining(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression)
 	trainedAt := func() decision.Time {
@@ -113,6 +116,7 @@ func TestDriftIsAgainstTheRestoredTraining(t *testing.T) {
 }
 
 func TestATrainingWarnsOfLateSilence(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(300)...)
 	f := func(key string, kind decision.ModelType, adaptive, silence string, want bool) {

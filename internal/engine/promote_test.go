@@ -13,6 +13,7 @@ import (
 
 // A challenger that the registry would not promote is refused at the start, not when it has won.
 func TestAutoPromoteRefusesADraft(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	champion, challenger := n.rivals()
 	n.stand(challenger.ID, decision.RegistryDraft)
@@ -30,6 +31,7 @@ func TestAutoPromoteRefusesADraft(t *testing.T) {
 
 // The champion's training had an AUC of 0.85 on old data, the challenger's 0.70 on new data.
 func TestAStaleChampionDoesNotHoldBackAWinner(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		served map[string]uint32 // of 100 yeses of a model, those with a higher score than its noes
 		held   string
@@ -67,6 +69,7 @@ func TestAStaleChampionDoesNotHoldBackAWinner(t *testing.T) {
 
 // The samples of a challenger that was reset are of a model that does not exist any more.
 func TestAResetChallengerHasNotWon(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	champion, _ := n.rivals()
 	challenger := n.model("three", decision.Bayesian, "family", `"f"`)

@@ -13,6 +13,7 @@ import (
 // The evidence of a new model starts from the recorded outcomes: its ladder knows the
 // offers, and they can be reset.
 func TestANewModelKnowsTheRecordedOutcomes(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(in(60, "click", "o1", "cards")...)
 	n.record(in(40, "dismiss", "o1", "cards")...)
@@ -35,6 +36,7 @@ func TestANewModelKnowsTheRecordedOutcomes(t *testing.T) {
 }
 
 func TestTrainingFillsTheArmsOfABandit(t *testing.T) {
+	t.Parallel()
 	for kind, want := range map[decision.ModelType]string{
 		decision.ThompsonBandit: `"o1":{"alpha":61,"beta":41}`, decision.EpsilonGreedy: `"o1":{"totalReward":60,"pulls":100}`,
 	} {
@@ -56,6 +58,7 @@ func TestTrainingFillsTheArmsOfABandit(t *testing.T) {
 
 // Offers of a success rate of 0.05 to a model that starts at 0.5 and learns.
 func TestBlendIsNoWorseThanAModelThatLearns(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	own := n.model("own", decision.OnlineLearner)
 	blend := n.model("blend", decision.OnlineLearner, "learningConfig", `{"adaptive":"blend"}`)
@@ -73,6 +76,7 @@ func TestBlendIsNoWorseThanAModelThatLearns(t *testing.T) {
 }
 
 func TestUnknownConfigurationIsRefused(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	f := fields(t, "m", decision.GradientBoosted, "config", `{"num_trees":7}`)
 	_, _, err := n.Registry.CreateModel(n.ctx, n.w(), f)

@@ -11,6 +11,7 @@ import (
 // What was refused under a key stays refused, whatever has changed since: the
 // first attempt may still be on its way into the log.
 func TestRefusalsAreRemembered(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	name := "renamed"
 	absent := "model_not_there"

@@ -42,6 +42,7 @@ func (n *node) deciding(family string) (float64, error) {
 // acknowledged, through everything that changes who that is, and after a restart
 // from the log and from a snapshot.
 func TestFamilyIsScoredByItsChampion(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	one, two := n.points("one", "f", 1), n.points("two", "f", 2)
 	want := func(what, family string, points float64) {
@@ -122,6 +123,7 @@ func TestFamilyIsScoredByItsChampion(t *testing.T) {
 }
 
 func TestTransitionsAreChecked(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.points("m", "f", 1)
 	before := n.get(m.ID)
@@ -173,6 +175,7 @@ func TestTransitionsAreChecked(t *testing.T) {
 // What the guard refuses comes with its breaches, and so does what passes it by
 // request.
 func TestGuardedPromotion(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	old, next := n.points("old", "f", 1), n.points("new", "f", 2)
 	for _, id := range []string{old.ID, next.ID} {
@@ -212,6 +215,7 @@ func TestGuardedPromotion(t *testing.T) {
 
 // The limit is in the log: a restarted node counts on.
 func TestRegistryLimitIsCountedInTheLog(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.points("m", "f", 1)
 	for i := range catalogue.RegistryRequests {
@@ -246,6 +250,7 @@ func TestRegistryLimitIsCountedInTheLog(t *testing.T) {
 // Promotions on all nodes at once have one order; afterwards every node names the
 // same champion, and the limit was counted for all of them together.
 func TestPromotionsOnThreeNodes(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	const models = 6
 	ids := make([]string, models)

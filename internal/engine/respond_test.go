@@ -14,6 +14,7 @@ import (
 )
 
 func TestRespondIsIdempotent(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.EpsilonGreedy, "config", `{"epsilon":0}`)
 	o := outcome("click", "c1", "o1")
@@ -73,6 +74,7 @@ func TestRespondIsIdempotent(t *testing.T) {
 }
 
 func TestInvalidOutcomes(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	at := now()
 	const hour = 60 * 60 * 1000
@@ -125,6 +127,7 @@ func TestInvalidOutcomes(t *testing.T) {
 // One positive and one negative outcome on each kind of model, against the
 // formulas.
 func TestEffectsOfOutcomes(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	model := func(key string, kind decision.ModelType, pairs ...string) *catalogue.Model {
 		return n.model(key, kind, append(pairs, "family", `"one"`)...) // the click names the model that decided
@@ -205,6 +208,7 @@ func TestEffectsOfOutcomes(t *testing.T) {
 // The customer's history with the offer is an input where the model names it,
 // and it is what it was before the outcome.
 func TestInteractionFeatures(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression, "modelState", `{"bias":0,"weights":{"interaction.impressions":1}}`,
 		"interactionFeatures", `{"features":["impressions"]}`)
@@ -218,6 +222,7 @@ func TestInteractionFeatures(t *testing.T) {
 }
 
 func TestOutcomeTypes(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.EpsilonGreedy, "config", `{"epsilon":0}`)
 	made, _, err := n.Registry.CreateOutcomeType(n.ctx, n.w(), catalogue.OutcomeType{Key: "call", Classification: "positive"})

@@ -94,6 +94,7 @@ func (n *node) encoded() string {
 // after it, or from several snapshots, is the one before; and a replay of the
 // whole log gives it again.
 func TestRestart(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.everything()
 	same := func(what string) {
@@ -154,6 +155,7 @@ func must[T any](v T, err error) T {
 // Snapshots under load, and then a crash: the directory as it lies there, opened
 // again, has every acknowledged outcome once and equals a replay of its log.
 func TestCrashUnderLoadWithSnapshots(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, func(c *Config) { c.Cluster.SnapshotEntries = 64; c.Cluster.TrailingEntries = 16384 })
 	n.everything()
 	before := n.count()
@@ -212,6 +214,7 @@ func TestCrashUnderLoadWithSnapshots(t *testing.T) {
 // A model that cannot go on is out of service alone; the fault is the same after
 // a restart, from the log and from a snapshot, and a reset lifts it.
 func TestAFaultStaysWithItsModel(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m, other := n.model("m", decision.OnlineLearner), n.model("other", decision.OnlineLearner)
 	n.record(mixed(60)...)
@@ -294,6 +297,7 @@ func headerOf(w core.Write, kind command.Kind) *command.Header { return w.Header
 // Close under load: every request ends, with its result or with an error that
 // tells the truth, and what was acknowledged is there afterwards.
 func TestCloseUnderLoad(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.OnlineLearner)
 	n.record(mixed(60)...)
@@ -355,6 +359,7 @@ func TestCloseUnderLoad(t *testing.T) {
 }
 
 func TestTwoNodesOnOneDirectory(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(10)...)
 	if e, err := Open(testConfig(n.dir), testLog(t)); err == nil {

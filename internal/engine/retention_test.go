@@ -12,6 +12,7 @@ import (
 // Limits that are lower by mistake drop nothing until the operator says so; the other
 // settings follow at once.
 func TestALargeDropWaits(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	var click machine.OutcomeInput
 	click.CustomerID, click.OfferID, click.Type = "c", "o", "click"
@@ -53,6 +54,7 @@ func TestALargeDropWaits(t *testing.T) {
 }
 
 func TestTheBuildBeforeCanTakeOverWithinTheRollbackWindow(t *testing.T) {
+	t.Parallel()
 	c := DefaultConfig(t.TempDir())
 	upgraded := &catalogue.Settings{Pepper: "p", Level: command.Level - 1}
 	for _, want := range []struct {
@@ -72,6 +74,7 @@ func TestTheBuildBeforeCanTakeOverWithinTheRollbackWindow(t *testing.T) {
 }
 
 func TestTheRollbackWindowBeginsWithTheLastMember(t *testing.T) {
+	t.Parallel()
 	var upgrade upgradeEnd
 	start := time.Now()
 	for _, step := range []struct {

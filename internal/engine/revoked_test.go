@@ -37,6 +37,7 @@ func (n *node) revoke(w core.Write) {
 }
 
 func TestTheLogRefusesWritesOfKeysThatEnded(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	refused := func(who string, w core.Write) {
 		t.Helper()
@@ -77,6 +78,7 @@ func TestTheLogRefusesWritesOfKeysThatEnded(t *testing.T) {
 }
 
 func TestATrainingOutlivesItsKey(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m, w := n.model("m", decision.OnlineLearner), n.newAdmin()
 	n.record(mixed(60)...)
@@ -88,6 +90,7 @@ func TestATrainingOutlivesItsKey(t *testing.T) {
 
 // Older builds apply such a write, and all nodes must do the same.
 func TestWritesOfKeysThatEndedWaitForTheirLevel(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.Machine.RLock()
 	settings := n.Machine.Catalogue.Settings()

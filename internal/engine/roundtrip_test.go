@@ -15,6 +15,7 @@ import (
 // Every type of model leaves in every format, or is refused, and what comes back scores
 // the same: with missing values, with categories that no training had, with other types.
 func TestRoundTrips(t *testing.T) {
+	t.Parallel()
 	from, to := fresh(t), fresh(t)
 	all := mixed(600)
 	plans := []string{"basic", "gold", "a=b", ""}

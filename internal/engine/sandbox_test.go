@@ -16,6 +16,7 @@ import (
 
 // Sandboxes are bounded, outlive a restart, and end after a day; other tenants stay.
 func TestSandboxesEnd(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	key, _, err := n.Access.CreateKey(n.ctx, n.w(), "maker", "editor", 0, nil)
 	if err != nil {
@@ -47,6 +48,7 @@ func TestSandboxesEnd(t *testing.T) {
 
 // Sandboxes give a tenant no more of the log, and no larger backlog.
 func TestSandboxesUseTheShareOfTheirTenant(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	sandbox, _, err := n.Access.CreateSandbox(n.ctx, n.w())
 	if err != nil {
@@ -74,6 +76,7 @@ func TestSandboxesUseTheShareOfTheirTenant(t *testing.T) {
 }
 
 func TestTrainingsEndWithTheirSandbox(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	sandbox, _, err := n.Access.CreateSandbox(n.ctx, n.w())
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 )
 
 func TestScheduledModelsAreTrained(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(120)...)
 	m := n.model("m", decision.LogisticRegression, "learningConfig", `{"learnMode":"scheduled","learnSchedule":"*/10 * * * *"}`)
@@ -60,6 +61,7 @@ func TestScheduledModelsAreTrained(t *testing.T) {
 
 // A training that cannot start is not tried again before the next time.
 func TestAScheduledTrainingMayFail(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression, "learningConfig", `{"learnMode":"scheduled","learnSchedule":"@hourly"}`)
 	r := training.NewRetrainer(n.Engine.Training)
@@ -81,6 +83,7 @@ func TestAScheduledTrainingMayFail(t *testing.T) {
 
 // Nobody waits for a scheduled training, so the log says that it failed.
 func TestAFailedScheduledTrainingIsLogged(t *testing.T) {
+	t.Parallel()
 	var warned atomic.Bool
 	n := openWithLog(t, t.TempDir(), zerolog.New(io.Discard).Hook(zerolog.HookFunc(func(_ *zerolog.Event, level zerolog.Level, message string) {
 		if level == zerolog.WarnLevel && message == "a training failed; the model stays as it was" {
@@ -108,6 +111,7 @@ func TestAFailedScheduledTrainingIsLogged(t *testing.T) {
 }
 
 func TestLearnModesAreChecked(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for config, path := range map[string]string{
 		`{"learnMode":"weekly"}`:                           "learningConfig.learnMode",

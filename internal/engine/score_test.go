@@ -156,6 +156,7 @@ func TestRankingAllocatesNothing(t *testing.T) {
 // offer's attributes win over the customer's, and history is shown where there
 // is some.
 func TestRanking(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression, "modelState", `{"bias":0,"weights":{"x":1}}`)
 	n.record(outcome("click", "c0", "b"))
@@ -185,6 +186,7 @@ func TestRanking(t *testing.T) {
 
 // A bandit asked without an offer chooses the best of its arms.
 func TestBanditChoosesAnArm(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.EpsilonGreedy, "config", `{"epsilon":0}`)
 	choose := func() ([]learn.ArmScore, int, float64) {
@@ -242,6 +244,7 @@ func BenchmarkScore(b *testing.B) {
 // What explanations start from and their parts add up to what the score is made
 // of, for every type that has them.
 func TestExplanationsAddUp(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(300)...)
 	for kind, margin := range map[decision.ModelType]func(res *learn.Result) float64{

@@ -14,6 +14,7 @@ import (
 // Of the customers who accepted before, two in three accept again; of those who dismissed, one in six.
 // Half of the decisions get their impression and their answer after their silence has counted.
 func TestAModelWithInteractionFeaturesCountsSilenceEarly(t *testing.T) {
+	t.Parallel()
 	const customers = 240
 	n := fresh(t, quick)
 	rates := map[string]int{"accept": 4, "dismiss": 1} // in sixths
@@ -57,6 +58,7 @@ func TestAModelWithInteractionFeaturesCountsSilenceEarly(t *testing.T) {
 
 // An older node cannot read the history that a ranking saw.
 func TestTheSeenHistoryWaitsForItsLevel(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.Bayesian)
 	for _, level := range []uint8{command.LevelSeen - 1, command.LevelSeen} {

@@ -12,6 +12,7 @@ import (
 // What a tenant with many models sends at once is in the log in portions as soon as
 // another tenant writes too, and every outcome is there once.
 func TestTenantsShareTheLog(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.newTenant("t2")
 	const models, outcomes = 50, 1000
@@ -58,6 +59,7 @@ func TestTenantsShareTheLog(t *testing.T) {
 
 // The first request of a tenant counts too, and so does the width that models have already.
 func TestWideOutcomesGoInSmallPortions(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	outcomes := func(count, width int) []machine.OutcomeInput {
 		var row decision.Row

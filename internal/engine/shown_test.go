@@ -70,6 +70,7 @@ func (s shop) refusals() map[string]int {
 
 // A contact policy forbids the first offer. The impression comes before or after the silence began to count.
 func TestSilenceIsOfTheOfferThatWasShown(t *testing.T) {
+	t.Parallel()
 	withBothIDs(t, func(t *testing.T, clientIDs bool) {
 		s := newShop(fresh(t, quick).naming(clientIDs))
 		ids := s.visits(200)
@@ -92,6 +93,7 @@ func TestSilenceIsOfTheOfferThatWasShown(t *testing.T) {
 
 // Each offer of a page can get the yes. If only the first could get the no, the others would seem better.
 func TestTheOffersOfAPageShareItsSilence(t *testing.T) {
+	t.Parallel()
 	s := newShop(fresh(t, quick))
 	ids := s.visits(330)
 	s.report(ids, "impression", "a", "b", "c")
@@ -107,6 +109,7 @@ func TestTheOffersOfAPageShareItsSilence(t *testing.T) {
 
 // The scorecard does not learn from silence. Its rate must still be comparable with that of its challenger.
 func TestMonitoringCountsSilenceForEveryModel(t *testing.T) {
+	t.Parallel()
 	s := newShop(fresh(t, quick))
 	ids := s.visits(100)
 	s.report(ids[:10], "accept", "a")
@@ -122,6 +125,7 @@ func TestMonitoringCountsSilenceForEveryModel(t *testing.T) {
 
 // The figures have noes, but the model gets none.
 func TestAlertOfAModelThatLearnsOnlyYeses(t *testing.T) {
+	t.Parallel()
 	s := newShop(fresh(t, quick))
 	s.decider = s.model("deaf", decision.ThompsonBandit, "family", `"f"`).ID
 	s.report(s.visits(150)[:100], "accept", "a")
@@ -134,6 +138,7 @@ func TestAlertOfAModelThatLearnsOnlyYeses(t *testing.T) {
 }
 
 func TestAlertOfYesesToOffersWithoutImpressions(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name, accepted              string
 		impressions, refusals, want bool
@@ -164,6 +169,7 @@ func TestAlertOfYesesToOffersWithoutImpressions(t *testing.T) {
 
 // Of 300 customers 60 accept, 20 refuse and the others are silent: the rate is 0.2, and the training sees 0.75.
 func TestATrainingSaysThatItIgnoredSilence(t *testing.T) {
+	t.Parallel()
 	s := newShop(fresh(t, quick))
 	deaf := s.model("deaf", decision.LogisticRegression, "family", `"f"`).ID
 	ids := s.visits(300)

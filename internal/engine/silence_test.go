@@ -27,6 +27,7 @@ func (n *node) expects(model string) float64 {
 // A client that sends acceptances alone: the model expects the true rate within the first
 // reward window, also where a quarter of the acceptances come late, and after it.
 func TestSilenceCountsBeforeTheWindowEnds(t *testing.T) {
+	t.Parallel()
 	withBothIDs(t, testSilenceCountsBeforeTheWindowEnds)
 }
 
@@ -104,6 +105,7 @@ func (n *node) wantCounted(decisions, accepted int, share float64) {
 // A state that began after a decision did not hear of its silence. Below level 13 it learns it at
 // the end. From then on it leaves the decision out (TestLearnersWithSilence, actors).
 func TestSilenceAndANewState(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	n.applyAtLevel(12)
 	m := n.model("m", decision.ContextualBandit)
@@ -211,6 +213,7 @@ func testTrainingWithSilence(t *testing.T, clientIDs bool) {
 
 // While one tenant cannot write, the silence of another is recorded once, however often it is tried.
 func TestSilenceNextToATenantThatCannotWrite(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	n.decide(n.model("m", decision.ContextualBandit).ID, "C1", travel)
 	own := n.tenant
@@ -231,6 +234,7 @@ func TestSilenceNextToATenantThatCannotWrite(t *testing.T) {
 }
 
 func TestALateOutcomeStaysInItsFamily(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.ContextualBandit, "family", `"web"`)
 	other := n.model("other", decision.ThompsonBandit, "family", `"mail"`)
@@ -246,6 +250,7 @@ func TestALateOutcomeStaysInItsFamily(t *testing.T) {
 
 // A click without weight answers a decision for the offers, while the model still learns its silence.
 func TestAClickWithoutWeightCountsOnce(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	m := n.model("m", decision.ContextualBandit, "outcomeWeights", `{"click":0}`)
 	for i := range 100 {
@@ -261,6 +266,7 @@ func TestAClickWithoutWeightCountsOnce(t *testing.T) {
 
 // A snapshot that is installed leaves the node's writes in doubt, so it sends their silence again.
 func TestSilenceThatIsSentAgainIsRecordedOnce(t *testing.T) {
+	t.Parallel()
 	withBothIDs(t, func(t *testing.T, clientIDs bool) {
 		n := fresh(t).naming(clientIDs)
 		m := n.model("m", decision.EpsilonGreedy, "learningConfig", `{"reward":{"silence":"negative"}}`)

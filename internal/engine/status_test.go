@@ -14,6 +14,7 @@ import (
 )
 
 func TestStatusSaysUntilWhenARollbackIsPossible(t *testing.T) {
+	t.Parallel()
 	backup, err := os.ReadFile(filepath.Join("testdata", "backup-1.praetor"))
 	if err != nil {
 		t.Fatal(err)
@@ -41,6 +42,7 @@ func TestStatusSaysUntilWhenARollbackIsPossible(t *testing.T) {
 }
 
 func TestANodeDescribesItsWrongClock(t *testing.T) {
+	t.Parallel()
 	var ahead atomic.Int64
 	n := fresh(t, func(c *Config) {
 		c.Cluster.Clock = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }

@@ -12,6 +12,7 @@ import (
 
 // What a node does at an interval is counted by name; names are labels, so each is there once.
 func TestTasksAreCounted(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	seen := map[string]bool{}
 	for _, task := range n.Stats().Tasks {
@@ -34,6 +35,7 @@ func TestTasksAreCounted(t *testing.T) {
 
 // A panic ends one run of a task; the next begins anew.
 func TestATaskSurvivesAPanic(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	begun := 0
 	task := &task{name: "test", interval: time.Millisecond, begin: func() work {

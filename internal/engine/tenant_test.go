@@ -19,6 +19,7 @@ import (
 // No request reads or changes another tenant's objects: they are as good as
 // absent.
 func TestTenantsAreIsolated(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.newTenant("t2")
 	m := n.model("m", decision.OnlineLearner)
@@ -106,6 +107,7 @@ func TestTenantsAreIsolated(t *testing.T) {
 }
 
 func TestKeys(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	const life = 300 * time.Millisecond
 	end := decision.TimeOf(time.Now().Add(life))
@@ -171,6 +173,7 @@ func TestKeys(t *testing.T) {
 }
 
 func TestNoOperatorKeyOpensNothing(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, func(c *Config) { c.OperatorKey = "" })
 	for _, raw := range []string{"", "operator", testOperatorKey} {
 		if p, ok := n.Access.Authenticate([]byte(raw)); ok {
@@ -182,6 +185,7 @@ func TestNoOperatorKeyOpensNothing(t *testing.T) {
 // Deleting a tenant removes everything it has, and its name is free for another
 // life that has nothing of the first.
 func TestDeletedTenantsLeaveNothing(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.newTenant("t2")
 	m := n.model("m", decision.OnlineLearner)
@@ -260,6 +264,7 @@ func TestDeletedTenantsLeaveNothing(t *testing.T) {
 }
 
 func TestTimeouts(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	ctx, cancel := context.WithCancel(n.ctx)
 	cancel()

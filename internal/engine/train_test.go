@@ -21,6 +21,7 @@ import (
 )
 
 func TestTrainingNeedsFiftyInteractions(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression)
 	n.record(mixed(49)...)
@@ -44,6 +45,7 @@ func hasReason(err error, reason string) bool {
 }
 
 func TestTrainingNeedsBothClasses(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression)
 	unlabelled := n.model("unlabelled", decision.Bayesian, "outcomeWeights", `{"click":0}`)
@@ -63,6 +65,7 @@ func TestTrainingNeedsBothClasses(t *testing.T) {
 // Every type that trains gets a version, metrics and an entry of metricsHistory,
 // and each version's state can be brought back.
 func TestVersions(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(300)...)
 	for _, kind := range []decision.ModelType{
@@ -119,6 +122,7 @@ func TestVersions(t *testing.T) {
 }
 
 func TestResetLearning(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.EpsilonGreedy, "config", `{"epsilon":0}`)
 	n.record(mixed(60)...)
@@ -184,6 +188,7 @@ func (n *node) ended(id string) api.Job {
 
 // A training that is stopped at its time limit says so, and leaves the model as it was.
 func TestTrainingsEndAtTheirTimeLimit(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, func(c *Config) { c.TrainTimeout = time.Nanosecond })
 	n.record(mixed(300)...)
 	for _, kind := range []decision.ModelType{decision.OnlineLearner, decision.Bayesian, decision.LogisticRegression, decision.ContextualBandit, decision.NeuralCF} {
@@ -199,6 +204,7 @@ func TestTrainingsEndAtTheirTimeLimit(t *testing.T) {
 }
 
 func TestJobs(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m, other := n.model("m", decision.OnlineLearner), n.model("other", decision.OnlineLearner)
 	n.record(mixed(60)...)
@@ -262,6 +268,7 @@ func TestJobs(t *testing.T) {
 // A request that is repeated finds its training, whether it is under way or has
 // ended; one that failed may be tried again.
 func TestARepeatedTrainingIsOne(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	m := n.model("m", decision.LogisticRegression)
 	n.record(mixed(60)...)
@@ -312,6 +319,7 @@ func TestARepeatedTrainingIsOne(t *testing.T) {
 
 // A model that was changed while it was trained keeps what it has.
 func TestAChangedModelDiscardsItsTraining(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(60)...)
 	for what, change := range map[string]func(id string) error{
@@ -387,6 +395,7 @@ func (n *node) trained(id string, revision, through uint64) ([]byte, error) {
 // Trainings and outcomes at the same time: what comes between a training's read
 // and its installation is learned too. The reference only observes.
 func TestNoOutcomeIsLostToATraining(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	const onePass = `{"l2":1}`
 	m, reference := n.model("m", decision.OnlineLearner, "config", onePass), n.model("reference", decision.OnlineLearner, "config", onePass)

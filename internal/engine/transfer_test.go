@@ -31,6 +31,7 @@ func (n *node) export(id string) (registry.Document, registry.Export) {
 // byte, the same scores, the same versions to restore, the same life from there
 // on, also when it is brought to another engine.
 func TestExportAndImport(t *testing.T) {
+	t.Parallel()
 	from, to := fresh(t), fresh(t)
 	from.record(mixed(400)...)
 	for _, kind := range decision.ModelTypes {
@@ -147,6 +148,7 @@ func (n *node) all() []*catalogue.Model {
 }
 
 func TestImportLightGBM(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	text, err := os.ReadFile("../learn/boosted/testdata/lightgbm/missing_nan.txt")
 	if err != nil {
@@ -201,6 +203,7 @@ func TestImportLightGBM(t *testing.T) {
 
 // A wrong export is refused whole, with the place of what is wrong.
 func TestImportNamesWhatIsWrong(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(100)...)
 	m := n.model("m", decision.LogisticRegression)
@@ -241,6 +244,7 @@ func TestImportNamesWhatIsWrong(t *testing.T) {
 
 // XGBoost's own JSON becomes a model that scores by its trees.
 func TestImportFromXGBoost(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	model, err := os.ReadFile("../learn/boosted/testdata/xgboost/model.json")
 	if err != nil {

@@ -13,7 +13,10 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/jobs"
 	"github.com/praetor-engine/praetor/internal/engine/notifications"
+	"github.com/praetor-engine/praetor/internal/testenv"
 )
+
+var freeAddress = testenv.FreeAddresses(10000)
 
 // trio is three nodes of one cluster, each with a tenant t1 to act for.
 func trio(t *testing.T, change ...func(*Config)) []*node {
@@ -29,7 +32,7 @@ func trioOf(t *testing.T, prepare func(dir, id string, peers []cluster.Peer), ch
 	var ports []cluster.Transport
 	var peers []cluster.Peer
 	for i := range 3 {
-		port, err := cluster.ListenTCP("127.0.0.1:0")
+		port, err := cluster.ListenTCP(freeAddress(t))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -51,7 +54,7 @@ func trioOf(t *testing.T, prepare func(dir, id string, peers []cluster.Peer), ch
 	for _, n := range nodes {
 		until(t, n.ctx, func() bool { return n.Ready() == nil })
 	}
-	t.Cleanup(func() { // while there is a quorum: the last node to stop would wait for one
+	cleanup(t, func() { // while there is a quorum: the last node to stop would wait for one
 		for _, n := range nodes {
 			n.Engine.stop()
 			n.Background.Wait()
@@ -108,6 +111,7 @@ func handOver(t *testing.T, by, to *node) {
 
 // Every node takes writes, sees its own at once, and scores alone.
 func TestEveryNodeTakesWrites(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	m := nodes[1].model("m", decision.OnlineLearner)
 	for i, n := range nodes {
@@ -148,6 +152,7 @@ func TestEveryNodeTakesWrites(t *testing.T) {
 // A node that lags behind does not deny what others know: before it refuses a
 // change of a model that it has not heard of, it catches up.
 func TestALaggingNodeDoesNotDeny(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	for i := range 30 {
 		writer, other := nodes[i%3], nodes[(i+1)%3]
@@ -164,6 +169,7 @@ func TestALaggingNodeDoesNotDeny(t *testing.T) {
 // A job is followed, listed and cancelled at every node, and keeps the others from
 // training its model.
 func TestJobsAreKnownOnEveryNode(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	m, other := nodes[0].model("m", decision.OnlineLearner), nodes[0].model("other", decision.OnlineLearner)
 	nodes[0].record(mixed(60)...)
@@ -219,6 +225,7 @@ func TestJobsAreKnownOnEveryNode(t *testing.T) {
 }
 
 func TestReadsAreStrongOnEveryNode(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	for i := range 20 {
 		writer, reader := nodes[i%3], nodes[(i+1)%3]
@@ -235,6 +242,7 @@ func TestReadsAreStrongOnEveryNode(t *testing.T) {
 // Digests are compared by default, and a node whose state was changed behind the
 // log's back is out of service, gives up the leadership, and the others go on.
 func TestStatesAreCompared(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t, func(c *Config) { c.CheckInterval = 20 * time.Millisecond })
 	nodes[0].record(mixed(100)...)
 	for i, n := range nodes {
@@ -263,10 +271,11 @@ func TestStatesAreCompared(t *testing.T) {
 
 // A node joins by itself, gets a vote, and one that is removed stops.
 func TestNodesComeAndGo(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	m := nodes[0].model("m", decision.ThompsonBandit)
 	nodes[0].record(mixed(200)...)
-	port, err := cluster.ListenTCP("127.0.0.1:0")
+	port, err := cluster.ListenTCP(freeAddress(t))
 	if err != nil {
 		t.Fatal(err)
 	}

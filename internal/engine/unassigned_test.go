@@ -15,6 +15,7 @@ import (
 // The champion also answers visitors without an id and calls that name it. The challenger has no such
 // traffic, so it must not count for the champion.
 func TestDecisionsOutsideAnExperimentFavourNoVariant(t *testing.T) {
+	t.Parallel()
 	withBothIDs(t, func(t *testing.T, clientIDs bool) {
 		n := fresh(t, quick).naming(clientIDs)
 		a, b := n.windowed("a", decision.ContextualBandit, "f", "1h"), n.windowed("b", decision.ContextualBandit, "f", "1h")
@@ -48,6 +49,7 @@ func TestDecisionsOutsideAnExperimentFavourNoVariant(t *testing.T) {
 
 // An older node cannot read the mark, and counts such an outcome for the champion.
 func TestUnassignedDecisionsWaitForTheirLevel(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	a, b := n.windowed("a", decision.EpsilonGreedy, "f", "1h"), n.windowed("b", decision.EpsilonGreedy, "f", "1h")
 	x := n.experiment(definition("e", "active", a.ID, 50, b.ID, 50))

@@ -30,6 +30,7 @@ func imported(importID string, all ...machine.OutcomeInput) []machine.OutcomeInp
 // the log and from a snapshot too; what else was recorded stays, and the import can be sent
 // again with the same keys.
 func TestUndoImport(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(mixed(70)...)
 	learner, trained, bystander := n.model("learner", decision.OnlineLearner), n.model("trained", decision.Scorecard), n.model("bystander", decision.Scorecard)
@@ -99,6 +100,7 @@ func TestUndoImport(t *testing.T) {
 // A request that ends half way leaves whole outcomes: what it took back is out of history
 // and summaries, the rest is in both. After a restart the next request goes on.
 func TestUndoImportGoesOn(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.record(outcome("click", "c0", "o0"))
 	load := repeat(1000, outcome("click", "c0", "o0"))
@@ -134,6 +136,7 @@ func TestUndoImportGoesOn(t *testing.T) {
 // The command that takes the last outcome back completes the undo, also if it is full. Otherwise a
 // request that ends with it leaves the copies in lake and decision log, and the next finds no import.
 func TestAFullCommandCompletesAnUndo(t *testing.T) {
+	t.Parallel()
 	for _, level := range []uint8{command.LevelUndo - 1, command.LevelUndo} {
 		n := fresh(t, quick)
 		n.applyAtLevel(level)
@@ -148,6 +151,7 @@ func TestAFullCommandCompletesAnUndo(t *testing.T) {
 
 // Every node takes the same outcomes back, whichever is asked.
 func TestUndoImportOnEveryNode(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	_, followers := leader(t, nodes)
 	nodes[0].record(mixed(50)...)
@@ -170,6 +174,7 @@ func TestUndoImportOnEveryNode(t *testing.T) {
 }
 
 func TestAnImportIsRepeatableWhileItsKeysLast(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, func(c *Config) { c.Limits.MaxAnswerBytes = 16 << 10 }) // 100 keys
 	check := func(when, want string) {
 		t.Helper()
@@ -199,6 +204,7 @@ func TestAnImportIsRepeatableWhileItsKeysLast(t *testing.T) {
 
 // A wrong file answers decisions of an experiment, some of them after their silence has counted.
 func TestUndoTakesAnImportOutOfAnExperiment(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	a, b := n.windowed("a", decision.ContextualBandit, "f", "1h"), n.windowed("b", decision.ContextualBandit, "f", "1h")
 	x := n.experiment(definition("e", "active", a.ID, 50, b.ID, 50))

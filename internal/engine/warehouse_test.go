@@ -94,6 +94,7 @@ func warehouseAuditCases(n *node) []auditCase {
 }
 
 func TestConnectionsAndMetrics(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	n.newTenant("t2")
 	c := n.connect(warehouses.ProviderPostgres, databaseConfig)
@@ -179,6 +180,7 @@ func sealedOf(n *node) []byte {
 }
 
 func TestConnectionsAreChecked(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for _, tc := range []struct{ provider, config, at string }{
 		{"mysql", `{}`, "provider"}, {"", `{}`, "provider"}, {warehouses.ProviderEmbedded, `{"a":1}`, "config"}, {warehouses.ProviderPostgres, `{}`, "config.host"}, {warehouses.ProviderFiles, `{}`, "config.exposures.path"},
@@ -203,6 +205,7 @@ func TestConnectionsAreChecked(t *testing.T) {
 // The password is in no file of the node, in no backup and in no audit log, and the
 // key that seals it in no backup.
 func TestCredentialsAreStoredSealed(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	w := n.keyed("connect", 1)
 	var c catalogue.Connection
@@ -260,6 +263,7 @@ func testKeys(t testing.TB, texts ...string) *vault.Keys {
 
 // Nodes of one cluster need one key; without it a node goes on and says so.
 func TestCredentialsOfAClusterNeedAKey(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t)
 	_, _, err := nodes[0].Warehouses.CreateConnection(nodes[0].ctx, nodes[0].w(), warehouses.ProviderPostgres, json.RawMessage(databaseConfig))
 	wantError(t, "without a key", err, decision.KindUnavailable, "")
@@ -271,6 +275,7 @@ func TestCredentialsOfAClusterNeedAKey(t *testing.T) {
 
 // The key that a node alone made seals as long as it is alone, and opens for good.
 func TestOwnKeyOfANode(t *testing.T) {
+	t.Parallel()
 	several := false
 	config := testConfig(t.TempDir())
 	c := core.NewCredentials(config.Credentials, config.Cluster.DataDir, func() bool { return several }, testLog(t))
@@ -307,6 +312,7 @@ func TestOwnKeyOfANode(t *testing.T) {
 }
 
 func TestCredentialsInACluster(t *testing.T) {
+	t.Parallel()
 	first, second := vault.Generate(), vault.Generate()
 	i := 0
 	nodes := trio(t, func(c *Config) {
@@ -413,6 +419,7 @@ func trainedBytes(t testing.TB, rt *machine.Optimization, table *attribution.Tab
 // One training after the other, of the same events from the engine's own store, from
 // files and from a database: each learns the same.
 func TestTrainingsAgree(t *testing.T) {
+	t.Parallel()
 	server := pgtest.New(t)
 	root := t.TempDir()
 	n := fresh(t, func(c *Config) {
@@ -506,6 +513,7 @@ func TestTrainingsAgree(t *testing.T) {
 
 // A database that never answers holds up the trainings of its tenant, and of no other.
 func TestADatabaseThatHangsHoldsNoWorker(t *testing.T) {
+	t.Parallel()
 	silent := must(net.Listen("tcp", "127.0.0.1:0"))
 	defer silent.Close()
 	n := fresh(t, func(c *Config) { c.Endpoints.AllowHTTP, c.Endpoints.Allow = true, []string{"127.0.0.1"} })

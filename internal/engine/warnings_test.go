@@ -9,6 +9,7 @@ import (
 
 // No model of the family learns silence, so none is recorded, and a training cannot count it.
 func TestATrainingWarnsOfSilenceThatIsNotRecorded(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	s := shop{node: n, decider: n.model("decider", decision.Scorecard, "family", `"f"`).ID}
 	deaf := s.model("deaf", decision.LogisticRegression, "family", `"f"`).ID

@@ -130,6 +130,7 @@ func (n *node) webhook(r *receiver, types ...string) notifications.NewWebhook {
 // Every event reaches the endpoint, whichever nodes lead, in order except for what is
 // sent again.
 func TestDeliveryOverLeaders(t *testing.T) {
+	t.Parallel()
 	nodes := trio(t, local)
 	r := newReceiver(t)
 	m := nodes[0].points("m", "f", 1)
@@ -172,6 +173,7 @@ func TestDeliveryOverLeaders(t *testing.T) {
 // endpoint, or the node, was down is sent afterwards; a replay of the log knows it
 // all.
 func TestDeliveryOverRestarts(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, local)
 	r := newReceiver(t)
 	w := n.webhook(r)
@@ -220,6 +222,7 @@ func TestDeliveryOverRestarts(t *testing.T) {
 // While an endpoint answers 410, or somebody turns it off, it gets nothing; that
 // it was is in the audit log, and an event to the others.
 func TestAWebhookIsDisabled(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, local)
 	gone, other := newReceiver(t), newReceiver(t)
 	gone.answer(http.StatusGone)
@@ -247,6 +250,7 @@ func TestAWebhookIsDisabled(t *testing.T) {
 // The secret is in no entry of the audit log, no event, no answer but the first,
 // and not in the digest's or the catalogue's text.
 func TestSecretsStayInside(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, local)
 	r := newReceiver(t)
 	w := n.webhook(r)
@@ -290,6 +294,7 @@ func TestSecretsStayInside(t *testing.T) {
 // With keys for credentials the replicated state has secrets sealed; a node that
 // has not the key cannot sign, and says so.
 func TestSecretsAreSealed(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, local, func(c *Config) { c.Credentials = testKeys(t, vault.Generate()) })
 	r := newReceiver(t)
 	w := n.webhook(r)
@@ -318,6 +323,7 @@ func TestSecretsAreSealed(t *testing.T) {
 }
 
 func TestWebhooksAreTheTenants(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, local)
 	n.newTenant("t2")
 	r := newReceiver(t)
@@ -361,6 +367,7 @@ func TestWebhooksAreTheTenants(t *testing.T) {
 // Addresses that may not be called are refused when a webhook is made, and when it
 // is called.
 func TestWebhooksObeyTheRulesOfOutboundCalls(t *testing.T) {
+	t.Parallel()
 	n := fresh(t)
 	for _, bad := range []string{
 		"http://example.com/", "https://127.0.0.1/", "https://localhost/", "https://10.1.2.3/", "https://169.254.169.254/latest", "https://[::1]/",

@@ -31,6 +31,7 @@ func (n *node) setWindow(t *testing.T, id, window string) {
 
 // Of each variant's two customers one accepts after half an hour. The bandit alone learns from silence.
 func TestVariantsCountEqually(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct{ champion, challenger, family, changed string }{
 		"short champion":   {"1m", "1h", "f", ""},
 		"short challenger": {"1h", "1m", "f", ""},
@@ -69,6 +70,7 @@ func TestVariantsCountEqually(t *testing.T) {
 }
 
 func TestAChangedWindowDropsOpenDecisions(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	a, b := n.windowed("a", decision.EpsilonGreedy, "f", "1m"), n.windowed("b", decision.ContextualBandit, "f", "1m")
 	x := n.experiment(definition("e", "active", a.ID, 50, b.ID, 50))
@@ -83,6 +85,7 @@ func TestAChangedWindowDropsOpenDecisions(t *testing.T) {
 }
 
 func TestOneWindowWaitsForItsLevel(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	a, b := n.windowed("a", decision.EpsilonGreedy, "f", "1m"), n.windowed("b", decision.ContextualBandit, "g", "1h")
 	n.experiment(definition("e", "active", a.ID, 50, b.ID, 50))
@@ -102,6 +105,7 @@ func TestOneWindowWaitsForItsLevel(t *testing.T) {
 
 // The window is that of another model, or of an experiment that is over.
 func TestTrainingWaitsForTheDecisionsWindow(t *testing.T) {
+	t.Parallel()
 	withBothIDs(t, func(t *testing.T, clientIDs bool) {
 		n := fresh(t, quick).naming(clientIDs)
 		a, b := n.windowed("a", decision.EpsilonGreedy, "f", "1h"), n.windowed("b", decision.ContextualBandit, "f", "1m")
@@ -124,6 +128,7 @@ func TestTrainingWaitsForTheDecisionsWindow(t *testing.T) {
 
 // a had the window of c, as both were compared with b.
 func TestTrainingFollowsExperimentsWithAModelInCommon(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	a, b, c := n.windowed("a", decision.ContextualBandit, "f", "1m"), n.windowed("b", decision.ContextualBandit, "g", "1m"), n.windowed("c", decision.ContextualBandit, "h", "1h")
 	first, second := n.experiment(definition("ab", "active", a.ID, 50, b.ID, 50)), n.experiment(definition("cb", "active", c.ID, 50, b.ID, 50))
@@ -148,6 +153,7 @@ func TestTrainingFollowsExperimentsWithAModelInCommon(t *testing.T) {
 
 // A training left out the successes of open decisions, so the model must not learn their silence.
 func TestSilenceOfALongerWindowAfterATraining(t *testing.T) {
+	t.Parallel()
 	n := fresh(t, quick)
 	a, b := n.windowed("a", decision.EpsilonGreedy, "f", "1h"), n.windowed("b", decision.ContextualBandit, "f", "1m")
 	n.record(mixed(100)...)
@@ -166,6 +172,7 @@ func TestSilenceOfALongerWindowAfterATraining(t *testing.T) {
 }
 
 func TestTrainingCountsUnjoinedAnswers(t *testing.T) {
+	t.Parallel()
 	for _, silence := range []string{"ignore", "negative"} {
 		n := fresh(t, quick)
 		m := n.model("m", decision.ContextualBandit, "learningConfig", `{"reward":{"silence":"`+silence+`"}}`)

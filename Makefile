@@ -4,7 +4,8 @@ SHELL := /bin/bash
 GO ?= go
 # raft reports its metrics through hashicorp/go-metrics with this tag; without
 # it, it would pull in a second, older metrics library for the same purpose.
-export GOFLAGS := -tags=hashicorpmetrics $(GOFLAGS)
+# With -trimpath everywhere, the tests use the packages that the build has compiled.
+export GOFLAGS := -tags=hashicorpmetrics -trimpath $(GOFLAGS)
 export CGO_ENABLED ?= 0
 
 # The next release, and what a build between releases is called.
@@ -36,6 +37,8 @@ CHAOS ?= .chaos
 CONCURRENT := ./actors/... ./cluster/... ./httpapi/... ./snapshot/... ./internal/app/... ./internal/engine/... ./internal/machine/... ./internal/history/... \
   ./internal/summaries/... ./internal/decisionlog/... ./internal/endpoint/... ./internal/mlclient/... ./internal/warehouse/postgres/... ./internal/part/...
 SHARED := ./internal/learn/... ./internal/evidence/... ./internal/experiment/... ./internal/monitor/...
+# Most tests wait for elections and disks, so more of them run at a time than there are cores.
+TEST = $(GO) test -timeout 30m -p 3 -parallel 4
 FUZZTIME ?= 10s
 FUZZ ?= $(shell grep -r --include='*_test.go' --exclude-dir=node_modules --exclude-dir=.venv '^func Fuzz' * | sed -E 's|/[^/]*:func ([A-Za-z0-9_]+).*|:\1|')
 # Of `make vulncheck`: the database, or a directory with its OSV files.
@@ -48,7 +51,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## build bin/praetor
-	$(GO) build -trimpath -ldflags "-s -w -X main.version=$(VERSION)" -o bin/praetor ./cmd/praetor
+	$(GO) build -ldflags "-s -w -X main.version=$(VERSION)" -o bin/praetor ./cmd/praetor
 
 run: build ## build and start a one-node engine on loopback with a demo tenant and its key
 	./bin/praetor serve --dev --shop --data $(DATA)
@@ -60,15 +63,15 @@ demo: build ## play the demo: a simulated market, learned through the public API
 	./bin/praetor demo
 
 test: ## run the Go tests (.ci/run has all checks)
-	$(GO) test -timeout 30m ./...
+	$(TEST) ./...
 
 .PHONY: browser-test
 browser-test: build ## open the console in Chromium: every page and action, as every role, by keyboard (PICTURES=docs/console: also make the pictures)
 	@.ci/browser
 
 race: ## run the tests of the concurrent packages under the race detector
-	CGO_ENABLED=1 $(GO) test -race -timeout 30m $(CONCURRENT)
-	CGO_ENABLED=1 $(GO) test -race -run Concurrent $(SHARED)
+	CGO_ENABLED=1 $(TEST) -race $(CONCURRENT)
+	CGO_ENABLED=1 $(TEST) -race -run Concurrent $(SHARED)
 
 fuzz: ## run every fuzz test for FUZZTIME (10s) each, or those in FUZZ (PACKAGE:NAME ...)
 	@set -e; for t in $(FUZZ); do \
@@ -130,7 +133,7 @@ chaos: $(CHAOS)/praetor ## harm a cluster of real processes for ROUNDS (300) rou
 
 .PHONY: $(CHAOS)/praetor
 $(CHAOS)/praetor: # a node whose clock the harness can set
-	$(GO) build -tags hashicorpmetrics,chaosclock -trimpath -o $@ ./cmd/praetor
+	$(GO) build -tags hashicorpmetrics,chaosclock -o $@ ./cmd/praetor
 
 chaos-brief: $(CHAOS)/praetor ## every fault once, shorter: about three minutes
 	@mkdir -p $(CHAOS)

@@ -67,7 +67,11 @@ func build(t *testing.T, name string, changed map[string]string) string {
 		t.Fatal(err)
 	}
 	binary := filepath.Join(dir, name)
-	cmd := exec.Command("go", "build", "-tags", "hashicorpmetrics", "-overlay", filepath.Join(dir, "overlay.json"), "-o", binary, "./cmd/praetor")
+	args := []string{"build", "-tags", "hashicorpmetrics", "-ldflags", "-s -w", "-overlay", filepath.Join(dir, "overlay.json"), "-o", binary}
+	if len(changed) > 0 { // most packages are compiled again, which is much faster without optimizations
+		args = append(args, "-gcflags", "./...=-N -l -dwarf=false")
+	}
+	cmd := exec.Command("go", append(args, "./cmd/praetor")...)
 	cmd.Dir, cmd.Env = root, append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("build %s: %v\n%s", name, err, out)

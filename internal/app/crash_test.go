@@ -32,7 +32,7 @@ const operatorKey = "operator-key-of-the-crash-test"
 func buildBinary(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "praetor")
-	build := exec.Command("go", "build", "-tags", "hashicorpmetrics", "-o", path, "github.com/praetor-engine/praetor/cmd/praetor")
+	build := exec.Command("go", "build", "-tags", "hashicorpmetrics", "-ldflags", "-s -w", "-o", path, "github.com/praetor-engine/praetor/cmd/praetor")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)

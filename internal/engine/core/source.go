@@ -44,6 +44,7 @@ type Source struct {
 	ties                     atomic.Pointer[learn.Ties]
 	offerName                atomic.Pointer[offerName]
 	dropped                  atomic.Pointer[learn.Dropped]
+	unrecorded               atomic.Pointer[unrecorded]
 }
 
 // Describe adds to a training's metrics how its rows were held out, and what the last scan left out.
@@ -51,7 +52,10 @@ func (s *Source) Describe(m *learn.Metrics) {
 	m.Unjoined, m.IgnoredSilence = int(s.unjoined.Load()), int(s.ignoredSilence.Load())
 	if n := s.answers.Load(); n > 0 && !s.Spec.Reward.Silence && m.IgnoredSilence == 0 {
 		m.Warnings = append(m.Warnings, fmt.Sprintf("the training has %d reported answers to decisions, and no decisions without an answer: "+
-			`unless you report every refusal, its rates are too high; set learningConfig.reward.silence to "negative" and train on decisions from then on`, n))
+			`unless you report every refusal, its rates are too high; set learningConfig.reward.silence to "negative", and train again when the reward window of newer decisions is over`, n))
+	}
+	if u := s.unrecorded.Load(); u != nil {
+		m.Warnings = append(m.Warnings, u.warnings...)
 	}
 	if n := s.mixed.Load(); n > 0 {
 		m.Warnings = append(m.Warnings, fmt.Sprintf("the history has more successes in a row than chance explains, as after a file of clicks: %d rows up to there were learned in a random order, "+
@@ -76,6 +80,10 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	if err != nil {
 		return err
 	}
+	unrecorded, err := s.findUnrecorded(ctx)
+	if err != nil {
+		return err
+	}
 	var ex learn.Example
 	var scratch decision.Row
 	window := s.windows()
@@ -97,7 +105,7 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 			if _, _, labels := s.Spec.Label(o); labels && o.Original != nil {
 				unjoined--
 			}
-			if isLost(o) || isOpen(o) && !s.open.takes(o) {
+			if isLost(o) || unrecorded.has(o) || isOpen(o) && !s.open.takes(o) {
 				return nil
 			}
 			if o.Type == decision.NoResponse && !s.Spec.Labelled(o) {

@@ -13,6 +13,7 @@ import re
 import shlex
 import subprocess
 import tempfile
+import time
 import urllib.request
 
 import lightgbm
@@ -30,7 +31,7 @@ TOLERANCE = 1e-9
 
 def call(method, path, body):
     request = urllib.request.Request(
-        os.environ["PRAETOR_URL"] + path, json.dumps(body).encode(), method=method,
+        os.environ["PRAETOR_URL"] + path, None if body is None else json.dumps(body).encode(), method=method,
         headers={"Authorization": "Bearer " + os.environ["PRAETOR_KEY"], "Content-Type": "application/json"})
     try:
         with urllib.request.urlopen(request) as answer:
@@ -103,6 +104,15 @@ def lightgbm_file(rng):
     compare("LightGBM", "trees", frame[:500], booster.predict(frame[:500]))
 
 
+def lightgbm_ordered(rng):
+    frame, chosen = people(2000, rng)
+    frame = pd.DataFrame({"age": pd.cut(frame.age.astype(float), [-99, 35, 50, 199], labels=["young", "middle", "old"]), "income": frame.income.astype(float)})
+    booster = lightgbm.train({"objective": "binary", "verbose": -1, "num_threads": 1}, lightgbm.Dataset(frame, chosen), 30)
+    columns = [{"name": "age", "categorical": True, "categories": list(frame.age.cat.categories)}, {"name": "income"}]
+    call("POST", "/api/v1/algorithm-models/import", {"key": "ordered", "name": "Ordered", "format": "lightgbm_json", "model": booster.dump_model() | {"columns": columns}})
+    compare("LightGBM with ordered categories", "ordered", frame[:500], booster.predict(frame[:500]))
+
+
 def ranking():
     """The two calls that a Personalizer's client makes."""
     model = call("POST", "/api/v1/algorithm-models", json.loads(part(r"`contextual_bandit`\]\([^)]*\) \(`([^`]+)`\)")))
@@ -117,6 +127,25 @@ def ranking():
     print("contextual_bandit: ranked, and rewarded by its decision")
 
 
+def shadow():
+    """Rankings next to the old service teach nothing. One without the page's option shows when silence has counted."""
+    path = "/api/v1/algorithm-models"
+    call("POST", path, {"key": "shadow", "name": "Shadow", "modelType": "contextual_bandit", "learningConfig": {"reward": {"window": "1s"}}})
+    option = part(r"Rank next to what you have, \*\*with `([^`]+)`")
+    for customer, query in [("unseen", option), ("seen", "")]:
+        call("POST", f"{path}/shadow/score-offer-set{query}", {"customerId": customer, "offers": [{"id": "travel"}]})
+    for _ in range(600):
+        history = call("GET", "/api/v1/interaction-history", None)["data"]
+        if silent := {o["customerId"] for o in history if o["outcome"] == "no_response"}:
+            break
+        time.sleep(0.1)
+    if silent != {"seen"}:
+        raise SystemExit(f"the rankings of {silent} count as refusals, want only that of 'seen'")
+    print("contextual_bandit: a ranking next to the old service is no refusal")
+
+
 sklearn(np.random.default_rng(7))
 lightgbm_file(np.random.default_rng(8))
+lightgbm_ordered(np.random.default_rng(9))
 ranking()
+shadow()

@@ -77,6 +77,7 @@ def rank(
     channel: str | None = None,
     explain: bool = False,
     decision_id: str | None = None,
+    dry_run: bool = False,
 ) -> Steps[Decision]:
     """Ranks offers for a customer.
 
@@ -84,13 +85,16 @@ def rank(
     `attributes`, `value`, `categoryId`, `name`. Ids that are whole numbers are sent, and
     come back, as text. Attributes may be a pandas.Series, such as a row of a table.
     With a `decision_id` of your own, a ranking that is repeated is one decision.
+
+    Pass `dry_run` if you do not show the ranking. It then leaves no trace, and its id is
+    empty. Otherwise a model that learns from silence counts it as a refusal.
     """
     if isinstance(offers, (str, Mapping)) or hasattr(offers, "columns"):  # their letters, keys or columns would be ranked
         raise TypeError(f'offers must be a list, got a {type(offers).__name__}; each offer is an id, or a mapping with id and attributes')
     body = _given(customerId=customer, customerAttributes=attributes, context=context, channelId=channel, decisionId=decision_id)
     body["offers"] = [_offer(o) for o in offers]
     path = _scorer(model, family, "/score-offer-set")
-    raw = yield from session.call("POST", path, body, {"explain": True} if explain else None, scores=True)
+    raw = yield from session.call("POST", path, body, _given(explain=explain or None, dryRun=dry_run or None), scores=True)
     return Decision.read(raw, own_id=bool(decision_id))
 
 
@@ -118,6 +122,8 @@ def respond(
     """
     decision_id = decision
     if isinstance(decision, Decision):
+        if not decision.id:
+            raise ValueError("a dry run is no decision; pass None, with the customer, the attributes and the offer that was shown")
         # With these, the outcome is recorded even if the decision was forgotten.
         decision_id = decision.id
         customer, offer = identifier(customer, "customer") or decision.customer, identifier(offer, "offer") or decision.best
@@ -195,7 +201,11 @@ def train(session: Session, /, model: str) -> Steps[JSON]:
     if job["status"] != "succeeded":
         error = job.get("error") or {}
         raise PraetorError(f"the training of {model} {job['status']}: {error.get('message', 'no reason was given')}")
-    for text in (job.get("metrics") or {}).get("warnings", ()):
+    metrics = job.get("metrics") or {}
+    if silent := metrics.get("ignoredSilence"):
+        advice = 'set learningConfig.reward.silence to "negative" and train again'
+        warnings.warn(f"{model}: it did not learn {silent} silent decisions and expects too much; {advice}", stacklevel=2)
+    for text in metrics.get("warnings", ()):
         warnings.warn(f"{model}: {text}", stacklevel=2)
     return (yield from session.call("GET", _model(model)))
 
@@ -294,6 +304,7 @@ def record(
     model: str | None = None,
     key: str | None = None,
     time: str | None = None,
+    offer_attributes: Sequence[str] = (),
 ) -> Steps[int]:
     """Records a row as an outcome: "accept" where `target` is `positive`, else "dismiss".
 
@@ -301,6 +312,7 @@ def record(
     that of offers, which is then no attribute; for a model that knows the offer by its column, copy that
     to a column `offerId` instead. Other columns are attributes. With `model`, that model's family alone learns.
     time names the column that says when each row happened, in UTC unless it has a zone. Without it that is now.
+    offer_attributes names the columns that rankings send as attributes of the offers. The column of offers may be one.
 
     key names the import, for undo_import. A second run sends only the rows that the
     history does not have. If the API key may not read the history, the idempotency keys
@@ -315,14 +327,18 @@ def record(
     if not time and "timestamp" in frame:
         warnings.warn('the column timestamp becomes an attribute; pass time="timestamp" if it is the time of the rows', stacklevel=2)
     moments = times(frame[time]) if time else None
+    if isinstance(offer_attributes, str):
+        raise TypeError("offer_attributes must be a list of columns, got a str")
+    of_offers = frame.drop(columns=target)[list(offer_attributes)]
 
     def outcomes() -> Iterator[JSON]:
         attributes, offers = without_offers(frame.drop(columns=[target, *named]), offer)
+        attributes = attributes.drop(columns=of_offers.columns, errors="ignore")
         customers = ids(frame[customer]) if customer else (f"{prefix}-{n}" for n in range(len(frame)))
-        for n, (row, accepted, who, shown) in enumerate(zip(rows(attributes), success, customers, offers)):
+        for n, (row, of_offer, accepted, who, shown) in enumerate(zip(rows(attributes), rows(of_offers), success, customers, offers)):
             outcome = "accept" if accepted else "dismiss"
             yield _given(
-                customerId=who, offerId=shown, outcome=outcome, attributes=row, modelId=model,
+                customerId=who, offerId=shown, outcome=outcome, attributes=row, offerAttributes=of_offer or None, modelId=model,
                 idempotencyKey=f"{prefix}-{n}", importId=prefix, timestamp=moments[n] if moments else None,
             )  # fmt: skip
 

@@ -52,7 +52,7 @@ def rows(frame: pd.DataFrame) -> Iterator[dict[str, Any]]:
     columns = [str(c) for c in frame.columns]
     if len(set(columns)) < len(columns):
         raise ValueError(f"two columns have one name: {', '.join(sorted(c for c in set(columns) if columns.count(c) > 1))}")
-    for row in frame.itertuples(index=False, name=None):
+    for _, *row in frame.itertuples(name=None):  # without the index, a frame without columns has no rows
         attributes = {}
         for column, value in zip(columns, row):
             value = plain(value)
@@ -109,7 +109,7 @@ def content(outcome: Mapping[str, Any]) -> int:
                 yield repr((prefix + name, value + 0.0 if type(value) in (int, float) else value))
 
     names = (outcome.get(name) or "" for name in ("customerId", "offerId", "modelId", "outcome"))
-    return hash((*names, frozenset(fields(outcome["attributes"], ""))))
+    return hash((*names, *(frozenset(fields(outcome.get(row) or {}, "")) for row in ("attributes", "offerAttributes"))))
 
 
 def without_offers(frame: pd.DataFrame, offer: str | None) -> tuple[pd.DataFrame, Iterator[str | None]]:

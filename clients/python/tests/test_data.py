@@ -7,6 +7,7 @@ import uuid
 import warnings
 from pathlib import Path
 
+import httpx
 import lightgbm
 import numpy as np
 import pandas as pd
@@ -20,7 +21,8 @@ from sklearn.metrics import log_loss, roc_auc_score
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import MinMaxScaler, OneHotEncoder, StandardScaler
 
-from praetor_client import Client, ModelDiffers, NotPortable, PraetorError, plot
+from praetor_client import Client, ModelDiffers, NotPortable, PraetorError, operations, plot
+from praetor_client.session import Session
 from praetor_client.values import plain
 
 EXAMPLES = Path(__file__).parents[1] / "examples"
@@ -109,6 +111,28 @@ def test_a_table_is_recorded_once(client: Client, calls: pd.DataFrame) -> None:
         client.record(table.head(2).assign(who=["a", None]), "y", table["y"].iloc[0], customer="who")
     with pytest.raises(ValueError, match="one name: age"):
         client.record(pd.concat([table, table["age"]], axis=1), "y", "yes")
+
+
+def test_attributes_of_offers_are_recorded(client: Client) -> None:
+    client.create_model("fees", "contextual_bandit")
+    frame = pd.DataFrame({"product": ["travel", "loan"], "fee": [95, 0], "age": [30, 40], "y": [True, False]})
+    options = {"offer": "product", "model": "fees", "key": "fees"}
+    assert client.record(frame, "y", offer_attributes=["product", "fee"], **options) == 2
+    found = client.request("GET", "/api/v1/interaction-history", query={"importId": "fees"})["data"]
+    travel = next(o for o in found if o["offerId"] == "travel")
+    assert (travel["attributes"], travel["offerAttributes"]) == ({"age": 30}, {"product": "travel", "fee": 95})
+    assert client.record(frame, "y", offer_attributes=["product", "fee"], **options) == 0
+    with pytest.raises(PraetorError, match="another table"):
+        client.record(frame.assign(fee=1), "y", offer_attributes=["product", "fee"], **options)
+    client.undo_import("fees")
+
+
+def test_train_warns_of_ignored_silence() -> None:
+    job = {"status": "succeeded", "metrics": {"ignoredSilence": 220}}
+    steps = operations.train(Session(["http://node"], None), "deaf")
+    next(steps)
+    with pytest.warns(UserWarning, match="220 silent decisions"):
+        steps.send(httpx.Response(202, json=job))
 
 
 def test_offers_have_a_column(client: Client) -> None:

@@ -32,6 +32,14 @@ def test_an_answer_to_a_forgotten_decision_with_an_own_id_stays_in_its_family(cl
     assert client.respond("forgotten-too", "accept", customer="late", offer="travel", model="mail")["modelId"] == mail["id"]
 
 
+def test_a_dry_run_is_no_decision(client: Client) -> None:
+    client.create_model("shadow", "contextual_bandit")
+    ranking = client.rank("shadow", OFFERS, customer="C1", explain=True, dry_run=True)
+    assert ranking.id == "" and len(ranking.offers) == 2 and "reasons" in ranking.raw["scores"][0]
+    with pytest.raises(ValueError, match="dry run"):
+        client.respond(ranking, "accept")
+
+
 def test_asynchronous(node: tuple[str, str]) -> None:
     async def shop() -> None:
         async with AsyncClient(*node) as client:

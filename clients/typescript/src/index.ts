@@ -117,16 +117,19 @@ export class Client {
     if (this.#nodes.length === 0) throw new TypeError("url: got no node");
   }
 
-  /** Ranks offers for a customer, by a model or by the champion of a family. */
+  /**
+   * Ranks offers for a customer, by a model or by the champion of a family. Pass `dryRun` if you do not show the
+   * ranking. It then leaves no trace, and its id is empty. Otherwise a model that learns from silence counts it as a refusal.
+   */
   async rank(
     model: string | { family: string },
     offers: Offer[],
-    more: { customer?: string; attributes?: Attributes; context?: Attributes; channel?: string; explain?: boolean; decisionId?: string } = {},
+    more: { customer?: string; attributes?: Attributes; context?: Attributes; channel?: string; explain?: boolean; decisionId?: string; dryRun?: boolean } = {},
   ): Promise<Decision> {
     const answer = await this.#call<Schemas["FamilyRanking"]>({
       method: "POST",
       path: scorer(model) + "/score-offer-set",
-      query: more.explain ? { explain: true } : undefined,
+      query: { ...(more.explain && { explain: true }), ...(more.dryRun && { dryRun: true }) },
       body: {
         customerId: more.customer,
         customerAttributes: more.attributes,
@@ -153,11 +156,14 @@ export class Client {
    * `key` again counts nothing twice; each call has its own otherwise. If `decision` is just an id of your
    * own, name the `model` that ranked. Otherwise a late outcome teaches the models of every family.
    */
-  respond(
+  async respond(
     decision: Decision | string | null,
     outcome: string,
     more: { offer?: string; customer?: string; value?: number; attributes?: Attributes; model?: string; key?: string } = {},
   ): Promise<Schemas["Recorded"]> {
+    if (typeof decision === "object" && decision?.id === "") {
+      throw new TypeError("a dry run is no decision; pass null, with the customer, the attributes and the offer that was shown");
+    }
     // With its customer and offer, the outcome is recorded even if the decision was forgotten.
     const known = typeof decision === "string" ? { id: decision } : (decision ?? undefined);
     const { customer, best, modelId } = { customer: undefined, best: undefined, modelId: undefined, ...known };

@@ -83,3 +83,11 @@ test("an optimization serves a visitor the same variant again", async () => {
   const served = await page.serve(id, "v2");
   assert.deepEqual([(await page.reward(id, served)).duplicate, (await page.reward(id, served)).duplicate], [false, true]);
 });
+
+test("a dry run is no decision", async () => {
+  await client.request("post", "/api/v1/algorithm-models", { body: { key: "shadow", name: "Shadow", modelType: "contextual_bandit" } });
+  const ranking = await client.rank("shadow", ["travel", "cashback"], { customer: "C1", explain: true, dryRun: true });
+  assert.equal(ranking.id, "");
+  assert.ok("reasons" in ranking.offers[0]);
+  await assert.rejects(client.respond(ranking, "accept"), /dry run/);
+});

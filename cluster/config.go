@@ -344,7 +344,9 @@ func (c *Config) validateSizes(p *decision.Problems) {
 	}
 	atLeast("snapshot_entries", c.SnapshotEntries, 1)
 	atLeast("snapshot_bytes", c.SnapshotBytes, 1)
-	atLeast("trailing_entries", c.TrailingEntries, 2*c.SnapshotEntries)
+	if least := 2 * c.SnapshotEntries; c.TrailingEntries < least {
+		p.Addf("trailing_entries", "must be at least %d (twice snapshot_entries), got %d", least, c.TrailingEntries)
+	}
 	if c.RetainSnapshots < 2 {
 		p.Addf("retain_snapshots", "must be at least 2, got %d", c.RetainSnapshots)
 	}

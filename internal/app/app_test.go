@@ -179,7 +179,7 @@ func TestRefusals(t *testing.T) {
 		"plain nodes, no secret": {func(c *Config) { c.NodeInsecure, c.RaftListen, c.Join = true, "10.0.0.1:0", []string{"10.0.0.2:7080"} }, "--join-secret-file"},
 		"short join secret":      {func(c *Config) { c.JoinSecret = "0123456789abcdef" }, "at least 32"},
 		"limits":                 {func(c *Config) { c.MaxHistoryRows = 0 }, "MaxHistoryRows"},
-		"trailing entries":       {func(c *Config) { c.TrailingEntries = 1 }, "trailing"},
+		"trailing entries":       {func(c *Config) { c.TrailingEntries = 1 }, "(twice --snapshot-entries)"},
 		"connections":            {func(c *Config) { c.MaxConnsPerAddr = 0 }, "connections per IP"},
 		"rate limit":             {func(c *Config) { c.RateLimits = map[string]string{"score": "many"} }, "5000/10s"},
 		"rate limit's class":     {func(c *Config) { c.RateLimits = map[string]string{"all": "1/1s"} }, "class"},

@@ -61,7 +61,7 @@ func byFlag(err error) error {
 		if !ok {
 			flag = d.Path
 		}
-		text = append(text, flag+": "+d.Message)
+		text = append(text, flag+": "+strings.ReplaceAll(d.Message, "snapshot_entries", flagOf["snapshot_entries"]))
 	}
 	return errors.New(strings.Join(text, "; "))
 }

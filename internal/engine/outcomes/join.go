@@ -72,7 +72,7 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Princi
 			s.Lost.Add(1)
 		}
 		if mark, ok := pending.MarkOf(o.DecisionID); ok && !o.Joined && o.ModelID == "" && scope == nil {
-			o.Family = cmp.Or(s.recordedFamily(t, o), s.marks.family(&s.Machine.Directory, t.ID, mark))
+			o.Family = cmp.Or(s.recordedFamily(t, o, mark), s.marks.family(&s.Machine.Directory, t.ID, mark))
 		}
 	}
 	return refused
@@ -119,6 +119,9 @@ func (s *Outcomes) take(q *search, by *core.Principal, running *keyExperiments) 
 	inExperiment := modelID == q.best.ModelID && slices.Contains(running.ids, q.best.ExperimentID)
 	switch {
 	case q.best.ID == "":
+		if s.foreign(by, q.ID) {
+			return core.ErrScope
+		}
 	case !inExperiment && !(by.Scope.HasFamily(q.best.Family) && s.mayTeach(by, modelID)):
 		return core.ErrScope
 	case q.best.Ambiguous:
@@ -129,9 +132,20 @@ func (s *Outcomes) take(q *search, by *core.Principal, running *keyExperiments) 
 	return nil
 }
 
+// foreign reports whether the engine made an id for a family that a key does not have. That is known
+// without the decision.
+func (s *Outcomes) foreign(by *core.Principal, decisionID string) bool {
+	if _, unique := decision.ParseDecisionID(decisionID); !unique || by.Scope == nil {
+		return false
+	}
+	mark, _ := pending.MarkOf(decisionID)
+	family := s.marks.family(&s.Machine.Directory, by.TenantID, mark)
+	return family != "" && !by.Scope.HasFamily(family)
+}
+
 // recordedFamily returns the family of a decision that is not remembered any more, from its silence
-// or another outcome among the customer's newest.
-func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome) string {
+// or another outcome among the customer's newest. One that was not joined may name any family.
+func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome, mark uint16) string {
 	const newest = 100
 	if o.CustomerID == "" {
 		return ""
@@ -141,7 +155,7 @@ func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome) strin
 		return ""
 	}
 	for i := range page.Rows {
-		if r := &page.Rows[i]; r.DecisionID == o.DecisionID && r.Family != "" {
+		if r := &page.Rows[i]; r.DecisionID == o.DecisionID && r.Family != "" && (r.Joined || pending.Mark(r.Family) == mark) {
 			return r.Family
 		}
 	}

@@ -25,13 +25,24 @@ func (a *modelActor) observe(msg *Observe) {
 	if a.typ.WaitsForLevel(a.spec) {
 		provisional, since = provisional && silence, max(since, a.evidence.Early())
 	}
+	// took says who has learned a step of a decision at a time, and can take it back.
+	took := func(at int64) (by takers) {
+		by.learner = provisional && at >= since
+		by.evidence = by.learner || silence && at >= a.evidence.Early()
+		return by
+	}
 	for i := range msg.Outcomes {
 		o := &msg.Outcomes[i]
+		if o.Original != nil && o.Original.Whole && a.spec.Reward.Silence { // a rejoin takes the place of its outcome
+			recorded, joined := o.AsRecorded(), *o
+			a.takeBack(msg, &recorded, took(max(o.At, int64(o.Decided)))) // a client's clock may be slow
+			joined.Original = nil
+			o = &joined
+		}
 		open := msg.Trained && a.wasOpen(o, msg.Since, msg.AnyWindow)
 		var early takers // of the decision's provisional silence
 		if at, ok := countedAt(o); ok {
-			early.learner = provisional && at >= since
-			early.evidence = early.learner || silence && at >= a.evidence.Early()
+			early = took(at)
 			early.learner = early.learner && !(silence && open) // older builds take back what it never had
 		}
 		by := takers{evidence: true, learner: learns}
@@ -67,7 +78,13 @@ func (a *modelActor) uncount(msg *Observe, o *decision.Outcome, by takers) {
 	if _, _, labels := a.spec.Label(o); !labels {
 		return
 	}
-	if silence := o.Silence(); a.count(msg, &silence, by, -1) {
+	silence := o.Silence()
+	a.takeBack(msg, &silence, by)
+}
+
+// takeBack takes back what an outcome taught, if anything.
+func (a *modelActor) takeBack(msg *Observe, o *decision.Outcome, by takers) {
+	if a.count(msg, o, by, -1) {
 		a.learner.(learn.Unlearner).Unlearn(&a.example)
 	}
 }

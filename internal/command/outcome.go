@@ -10,6 +10,7 @@ import (
 // The binary form of an outcome, the same in the log and in the history:
 //
 //	original   optional: the byte markOriginal, then see appendOriginal
+//	whole      optional, after an original: the byte markWhole, then its family and its two rows
 //	channel    optional: the byte markChannel, then the decision's channel, length-prefixed
 //	unassigned optional: the byte markUnassigned
 //	seen       optional: the byte markSeen, then see AppendSeen
@@ -43,6 +44,7 @@ const (
 	markSeen       = markTime | 8
 	markOriginal   = markTime | 16
 	markChannel    = markTime | 32
+	markWhole      = markTime | 64
 )
 
 // LevelDecided is the level of the builds that read the time of an outcome's decision.
@@ -134,7 +136,10 @@ func appendOriginal(b []byte, o *decision.Original) []byte {
 		b = wire.AppendString(b, s)
 	}
 	b = wire.AppendBool(append(b, byte(o.Class)), o.ByContact)
-	return AppendKinds(AppendSummary(b, &o.Before), o.Earlier)
+	if b = AppendKinds(AppendSummary(b, &o.Before), o.Earlier); o.Whole {
+		b = AppendRow(AppendRow(wire.AppendString(append(b, markWhole), o.Family), o.Attributes), o.OfferAttributes)
+	}
+	return b
 }
 
 func readOriginal(r *wire.Reader) *decision.Original {
@@ -214,7 +219,10 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 	flags, decidedAt := r.Byte(), int64(0)
 	var original *decision.Original
 	if flags == markOriginal {
-		original, flags = readOriginal(r), r.Byte()
+		if original, flags = readOriginal(r), r.Byte(); flags == markWhole {
+			original.Whole, original.Family, original.Attributes, original.OfferAttributes = true, r.String(), ReadRow(r, nil), ReadRow(r, nil)
+			flags = r.Byte()
+		}
 	}
 	otherChannel, channel := flags == markChannel, ""
 	if otherChannel {

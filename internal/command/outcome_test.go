@@ -40,7 +40,9 @@ func TestOutcomeRoundTrip(t *testing.T) {
 	}
 	elsewhere := rejoin
 	elsewhere.OtherChannel, elsewhere.DecidedChannel = true, "mail"
-	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin, elsewhere} {
+	whole := elsewhere
+	whole.Original = &decision.Original{ID: rejoin.Original.ID, Whole: true, Family: "f", Attributes: full.Attributes, OfferAttributes: full.Context}
+	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin, elsewhere, whole} {
 		b := AppendOutcome(nil, &want)
 		r := wire.NewReader(string(b))
 		var got decision.Outcome

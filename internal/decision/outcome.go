@@ -137,21 +137,35 @@ type Original struct {
 	ByContact                               bool
 	Before                                  Summary
 	Earlier                                 []OutcomeKind
+
+	// Whole: it has the fields below too, so a model can take back what it learned from the outcome.
+	Whole                       bool
+	Family                      string
+	Attributes, OfferAttributes Row
 }
 
-// AsRecorded returns the outcome that a rejoin repeats, without its attributes.
+// LevelWhole is the level of the log from which an Original is whole, and imports are rejoined too.
+const LevelWhole = 15
+
+// AsRecorded returns the outcome that a rejoin repeats. It has no attributes unless the Original is whole.
 func (o *Outcome) AsRecorded() Outcome {
 	r := o.Original
-	return Outcome{
+	recorded := Outcome{
 		ID: r.ID, Type: o.Type, Class: r.Class, ByContact: r.ByContact, At: o.At, CustomerID: o.CustomerID, DecisionID: o.DecisionID, Family: o.Family,
-		ModelID: r.ModelID, OfferID: r.OfferID, CategoryID: r.CategoryID, ChannelID: r.ChannelID, Before: r.Before, Earlier: r.Earlier,
+		ModelID: r.ModelID, OfferID: r.OfferID, CategoryID: r.CategoryID, ChannelID: r.ChannelID, Before: r.Before, Earlier: r.Earlier, ImportID: o.ImportID,
 	}
+	if r.Whole {
+		recorded.Family, recorded.Attributes, recorded.Context, recorded.OfferAttributes = r.Family, r.Attributes, o.Context, r.OfferAttributes
+	}
+	return recorded
 }
 
-// MayRejoin reports whether a node that remembers the outcome's decision is to send it again. The
-// outcomes of an import are not: an undo would have to find both.
-func (o *Outcome) MayRejoin() bool {
-	return !o.Joined && o.DecisionID != "" && o.ImportID == "" && o.Type != NoResponse
+// Unjoined reports whether the outcome was reported of a decision, and recorded without it.
+func (o *Outcome) Unjoined() bool { return !o.Joined && o.DecisionID != "" && o.Type != NoResponse }
+
+// MayRejoin reports whether a node that remembers the outcome's decision is to send it again, at a level of the log.
+func (o *Outcome) MayRejoin(level uint8) bool {
+	return o.Unjoined() && (o.ImportID == "" || level >= LevelWhole)
 }
 
 func cloneKinds(kinds []OutcomeKind) []OutcomeKind {
@@ -184,6 +198,7 @@ func (o *Outcome) Clone() *Outcome {
 		r := *o.Original
 		r.ModelID, r.OfferID, r.CategoryID, r.ChannelID = strings.Clone(r.ModelID), strings.Clone(r.OfferID), strings.Clone(r.CategoryID), strings.Clone(r.ChannelID)
 		r.Earlier = cloneKinds(r.Earlier)
+		r.Family, r.Attributes, r.OfferAttributes = strings.Clone(r.Family), r.Attributes.Clone(), r.OfferAttributes.Clone()
 		c.Original = &r
 	}
 	if o.Counted != nil {

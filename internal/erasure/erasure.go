@@ -90,11 +90,14 @@ func (l *List) HasDecision(tenantID, customerID string, at, now decision.Time) b
 	return ok && (at <= e.At || at > now)
 }
 
-// HasJoined reports whether an outcome has taken data from a decision that is erased. window
-// returns the decision's reward window, or 0.
+// HasJoined reports whether an outcome has taken data from a decision that is erased, or repeats an
+// outcome that is undone. window returns the decision's reward window, or 0.
 func (l *List) HasJoined(tenantID string, o *decision.Outcome, window func() decision.Time) bool {
 	if len(l.all) == 0 || !o.Joined {
 		return false
+	}
+	if o.Original != nil && o.ImportID != "" && o.Original.ID.Index < l.latest[Of(Import, tenantID, o.ImportID)].Index {
+		return true
 	}
 	e, ok := l.latest[Of(Customer, tenantID, o.CustomerID)]
 	if !ok {

@@ -71,3 +71,15 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+// An undo may come while a rejoin is on its way to the log.
+func TestARejoinDoesNotBringAnImportBack(t *testing.T) {
+	l := &List{}
+	l.Add(Erasure{Of(Import, "t", "night"), 10, 5})
+	for index, want := range map[uint64]bool{9: true, 11: false} {
+		o := decision.Outcome{Joined: true, ImportID: "night", Original: &decision.Original{ID: decision.InteractionID{Index: index}}}
+		if got := l.HasJoined("t", &o, nil); got != want {
+			t.Errorf("of an outcome in the entry %d: got %t, want %t", index, got, want)
+		}
+	}
+}

@@ -37,7 +37,7 @@ const (
 	inGlobal
 )
 
-// share is what an import added to a row, and the silence that its answers took back.
+// share is what an import added to a row, and what it took back: silence, and its answers before their rejoin.
 type share struct{ added, taken row }
 
 // tallyOf returns the tally of an import, which is the newest from now on; nil without an id.
@@ -151,10 +151,10 @@ func (sh *share) fadedTo(at int64, h halfLife) share {
 
 // undo takes a share of the same time out of the row.
 func (r *row) undo(sh share) {
-	r.positives = without(r.positives, sh.added.positives)
+	r.positives = without(r.positives+sh.taken.positives, sh.added.positives)
 	r.negatives = min(without(r.negatives+sh.taken.negatives, sh.added.negatives), arms.MaxMass)
 	r.scored = min(without(r.scored+sh.taken.scored, sh.added.scored), arms.MaxMass)
-	r.scoredPositives = min(without(r.scoredPositives, sh.added.scoredPositives), r.scored)
+	r.scoredPositives = min(without(r.scoredPositives+sh.taken.scoredPositives, sh.added.scoredPositives), r.scored)
 	r.scoreSum = min(without(r.scoreSum+sh.taken.scoreSum, sh.added.scoreSum), r.scored)
 }
 

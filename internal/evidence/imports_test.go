@@ -133,3 +133,23 @@ func TestALateAnswerAfterAReset(t *testing.T) {
 		t.Error("a start in the future stops the counting")
 	}
 }
+
+// A rejoin takes a success back and counts it again.
+func TestUndoOfASuccessThatWasTakenBack(t *testing.T) {
+	s := New(Config{Mode: Blend, Smoothing: 10, MaxRows: 10})
+	o := Outcome{OfferID: "o", At: day, Positive: true, Weight: 1, Score: 0.5, Scored: true}
+	s.Observe(&o)
+	want := s.global.row
+	o.ImportID = "night"
+	for _, o.Weight = range []float64{1, -1} {
+		s.Observe(&o)
+	}
+	if got := s.global.row; got != want {
+		t.Errorf("after it was taken back: got %+v, want %+v", got, want)
+	}
+	o.Weight = 1
+	s.Observe(&o)
+	if s.UndoImport(o.ImportID); s.global.row != want {
+		t.Errorf("after the undo: got %+v, want %+v", s.global.row, want)
+	}
+}

@@ -74,7 +74,7 @@ func (r *row) scale(f float64) {
 
 func (r *row) forgetScores() { r.scored, r.scoredPositives, r.scoreSum = 0, 0, 0 }
 
-// add counts an outcome; one of negative weight takes a negative back. At the bound a sum
+// add counts an outcome; one of negative weight takes an outcome back. At the bound a sum
 // stands still.
 func (r *row) add(o *Outcome, h halfLife) {
 	weight := o.Weight
@@ -90,7 +90,11 @@ func (r *row) add(o *Outcome, h halfLife) {
 	weight = min(weight, arms.MaxMass-r.evidence())
 	score, scored := o.score()
 	if weight < 0 {
-		r.negatives = max(r.negatives+weight, 0)
+		if !o.Positive {
+			r.negatives = max(r.negatives+weight, 0)
+		} else if r.positives = max(r.positives+weight, 0); scored {
+			r.scoredPositives = max(r.scoredPositives+weight, 0)
+		}
 		if scored {
 			r.scored = max(r.scored+weight, r.scoredPositives)
 			r.scoreSum = min(max(r.scoreSum+float64(weight*score), 0), r.scored)

@@ -25,7 +25,7 @@ type indexKey struct {
 func appendKeys(keys []indexKey, space uint32, o *decision.Outcome, gone bool) []indexKey {
 	keys = append(keys, indexKey{kindCustomer, gone, o.Original != nil, space, summaries.Hash(o.CustomerID), o.ID})
 	if o.ImportID != "" {
-		keys = append(keys, indexKey{kindImport, gone, false, space, summaries.Hash(o.ImportID), o.ID})
+		keys = append(keys, indexKey{kindImport, gone, o.Original != nil, space, summaries.Hash(o.ImportID), o.ID})
 	}
 	return keys
 }
@@ -46,7 +46,7 @@ func (k *indexKey) addTo(b *pebble.Batch) error {
 	return op.Finish()
 }
 
-// atRejoin reports whether an iterator of the index by customer stands on the key of a rejoin.
+// atRejoin reports whether an iterator of an index stands on the key of a rejoin.
 func atRejoin(it *pebble.Iterator) bool { return len(it.Value()) > 0 }
 
 // compare orders keys as their bytes are ordered, and a deletion after its key.

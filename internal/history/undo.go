@@ -23,7 +23,7 @@ const (
 // summary of its customer with its offer too. recorded is a time at or before that of the
 // entry that brought it. The outcome is valid during the call only. impression says which
 // types of outcomes are impressions. more says that another entry is to go on: with exact, that
-// there are more outcomes; without it, as in older builds, that there may be.
+// there are more outcomes; without it, as in older builds, that there may be. f gets the rejoins too.
 //
 // It reads from disk, as few commands do: what it finds there is the same on every node.
 func (b *Batch) UndoImport(tenant uint32, importID string, exact bool, impression func(outcomeType string) bool, f func(o *decision.Outcome, recorded int64)) (more bool) {
@@ -53,7 +53,10 @@ func (b *Batch) UndoImport(tenant uint32, importID string, exact bool, impressio
 		if err := u.takeBack(o); err != nil {
 			return false, err
 		}
-		f(o, t.uncount(o.ID))
+		if o.Original == nil {
+			t.uncount(o.ID)
+		}
+		f(o, t.segmentOf(o.ID).opened)
 		n++
 		j.to = after(o.ID)
 		full = n == maxUndone || u.reads >= maxReads
@@ -130,7 +133,7 @@ func (im *image) read(space uint32, id decision.InteractionID, o *decision.Outco
 // takeBack takes an outcome out of the summary that it was counted into.
 func (u *undo) takeBack(o *decision.Outcome) error {
 	impression := u.impression(o.Type)
-	if !summaries.IsContact(o, impression) {
+	if o.Original != nil || !summaries.IsContact(o, impression) {
 		return nil
 	}
 	return u.t.summaries.Correct(o.CustomerID, o.OfferID, func(rest decision.Summary) (decision.Summary, error) {
@@ -185,10 +188,12 @@ func decrement(n *uint32) {
 	}
 }
 
-// uncount takes a row out of its segment and returns when that was begun.
-func (t *tenant) uncount(id decision.InteractionID) (opened int64) {
-	i := sort.Search(len(t.segments), func(i int) bool { return !t.segments[i].last.Less(id) })
-	t.segments[i].rows--
+// uncount takes a row out of its segment.
+func (t *tenant) uncount(id decision.InteractionID) {
+	t.segmentOf(id).rows--
 	t.rows.Add(-1)
-	return t.segments[i].opened
+}
+
+func (t *tenant) segmentOf(id decision.InteractionID) *segment {
+	return &t.segments[sort.Search(len(t.segments), func(i int) bool { return !t.segments[i].last.Less(id) })]
 }

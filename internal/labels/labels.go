@@ -141,7 +141,7 @@ func (m *Memory) Add(tenantNumber uint32, o *decision.Outcome, at decision.Time,
 		a.family = cmp.Or(a.family, familyOf(o))
 		if !slices.ContainsFunc(earlier, decision.OutcomeKind.Answers) {
 			// Only the rejoin of an outcome knows whether the silence counted.
-			a.early = kind.Answers() && o.Counted == nil && !(level >= levelRejoin && o.MayRejoin())
+			a.early = kind.Answers() && o.Counted == nil && !(level >= levelRejoin && o.MayRejoin(level))
 			if level >= levelImports && kind.Answers() && o.ImportID != "" {
 				a.answers, a.source = 1, sourceOf(o)
 			}
@@ -157,20 +157,38 @@ func (m *Memory) Add(tenantNumber uint32, o *decision.Outcome, at decision.Time,
 }
 
 // Rejoin notes a rejoin, and reports whether it is the first of its outcome. It is remembered like a
-// decision that has the outcome's id.
+// decision that has the outcome's id. An outcome without a family may have been added to another
+// family's decision. It is then added to its own, and gets that one's Earlier.
 func (m *Memory) Rejoin(tenantNumber uint32, o *decision.Outcome, at decision.Time, level uint8) bool {
-	once := decision.Outcome{DecisionID: "\x00" + o.Original.ID.String(), Type: o.Type, Class: o.Class}
-	if m.First(tenantNumber, &once) != 0 {
+	recorded := o.AsRecorded()
+	if m.Rejoined(tenantNumber, &recorded) {
 		return false
 	}
+	once := rejoinOf(&recorded)
 	m.Add(tenantNumber, &once, at, level)
 	t := m.tenants[tenantNumber]
-	if a, _ := t.find(o); a != nil && !o.Answered() && (decision.OutcomeKind{Type: o.Type, Class: o.Class}).Answers() {
+	a, _ := t.find(o)
+	if taken, _ := t.find(&recorded); taken != a {
+		o.Earlier = m.Add(tenantNumber, o, at, level)
+	} else if a != nil && !o.Answered() && (decision.OutcomeKind{Type: o.Type, Class: o.Class}).Answers() {
 		t.sum -= a.mix()
 		a.early = o.Counted == nil
 		t.sum += a.mix()
 	}
 	return true
+}
+
+// Rejoined reports whether a rejoin has taken the place of a recorded outcome.
+func (m *Memory) Rejoined(tenantNumber uint32, o *decision.Outcome) bool {
+	if !o.Unjoined() {
+		return false
+	}
+	once := rejoinOf(o)
+	return m.First(tenantNumber, &once) != 0
+}
+
+func rejoinOf(o *decision.Outcome) decision.Outcome {
+	return decision.Outcome{DecisionID: "\x00" + o.ID.String(), Type: o.Type, Class: o.Class}
 }
 
 // find returns the decision of an outcome, nil if it had none before, and its key. The first family

@@ -50,7 +50,7 @@ func (s *Spec) first(o *decision.Outcome) bool {
 // that was lost, silence will never be learned, so a model that learns from silence must
 // not learn the outcome either: it would hear successes alone. The others learn from what
 // the outcome brings, if it brings what they learn from. A rejoin is for the models that
-// waited for it.
+// waited for it. A caller that takes the recorded outcome back passes its rejoin without Original.
 func (s *Spec) knows(o *decision.Outcome) bool {
 	if o.Original != nil {
 		recorded := o.AsRecorded()

@@ -23,6 +23,9 @@ func (m *Machine) flush(ctx *entryContext) {
 			if i == 0 || batch[i].Family != batch[i-1].Family {
 				families = append(families, batch[i].Family)
 			}
+			if r := batch[i].Original; r != nil && r.Whole && r.Family == "" { // it taught every family
+				families = append(families, "")
+			}
 		}
 		slices.Sort(families)
 		for _, mr := range m.audience(t, slices.Compact(families)...) {
@@ -89,9 +92,11 @@ func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outc
 		if !o.Means(family) {
 			return false
 		}
-		if o.MayRejoin() && m.Directory.silent.Has(t.ID, family) {
+		if o.MayRejoin(m.Catalogue.Settings().Level) && m.Directory.silent.Has(t.ID, family) {
 			m.Unjoined.Store(ctx.index)
-			awaited = m.Catalogue.Settings().Level >= command.LevelRejoin
+			if awaited = m.Catalogue.Settings().Level >= command.LevelRejoin; awaited && o.Family == "" && o.Class == decision.Neutral {
+				return false // its earlier outcomes may be those of another family: the rejoin knows
+			}
 		}
 		for _, mr := range m.audience(t, family) {
 			if mr.spec.LearnsSilence(family) && !mr.spec.Labelled(o) {

@@ -102,12 +102,14 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 func (m *Machine) rejoin(ctx *entryContext, t *tenantRuntime, o *decision.Outcome, impression bool) bool {
 	recorded, level := o.AsRecorded(), m.Catalogue.Settings().Level
 	o.Class, o.Before, o.Earlier = recorded.Class, recorded.Before, recorded.Earlier
-	m.answered(ctx, t, o)
-	if !m.Labels.Rejoin(t.Ordinal, o, ctx.at, level) {
-		return false
+	first := m.Labels.Rejoin(t.Ordinal, o, ctx.at, level)
+	if first {
+		m.Offers.Undo(t.ID, &recorded, impression, level)
+	} else if recorded.Family == "" {
+		o.Earlier = nil // they may be those of another family
 	}
-	m.Offers.Undo(t.ID, &recorded, impression, level)
-	return true
+	m.answered(ctx, t, o)
+	return first
 }
 
 // repeatsSilence reports whether a node sends a silence that is recorded already, as it does after a

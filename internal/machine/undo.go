@@ -33,7 +33,7 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 		return UndoneImport{}, decision.Errorf(decision.KindNotFound, "tenant %q does not exist", tenant)
 	}
 	done, level := UndoneImport{ImportID: c.ImportID}, m.Catalogue.Settings().Level
-	learned := map[string]UndoneModel{}
+	learned, found := map[string]UndoneModel{}, false
 	impression := func(outcomeType string) bool {
 		_, impression, _ := m.Catalogue.ResolveOutcome(tenant, outcomeType)
 		return impression
@@ -41,14 +41,24 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 	counted := catalogue.FindImport(m.Catalogue, tenant, c.ImportID)
 	var silences []actors.UndoneAnswer
 	more := ctx.batch.UndoImport(t.Ordinal, c.ImportID, level >= command.LevelUndo, impression, func(o *decision.Outcome, recorded int64) {
-		done.Outcomes++
+		if found = true; o.Original == nil {
+			done.Outcomes++
+		}
 		m.forgetKey(ctx, t, o)
-		m.Offers.Undo(t.ID, o, impression(o.Type), level)
-		if catalogue.Labels(o) {
+		if catalogue.Labels(o) && o.Original == nil {
 			counted.EachTrial(o, func(experimentID, variant string) {
 				m.Trials.Unanswer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At))
 			})
 		}
+		for id, mr := range t.models {
+			if _, known := learned[id]; !known && mr.learned(o, decision.Time(recorded)) {
+				learned[id] = UndoneModel{ID: id, Key: mr.Record().Key}
+			}
+		}
+		if m.Labels.Rejoined(t.Ordinal, o) {
+			return // its rejoin counts in its place, and is of the import too
+		}
+		m.Offers.Undo(t.ID, o, impression(o.Type), level)
 		if last, others := m.Labels.Remove(t.Ordinal, o); level >= command.LevelUndo {
 			open := last && m.reopen(ctx, t, o, counted)
 			if others {
@@ -60,13 +70,8 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 				silences = append(silences, actors.UndoneAnswer{Outcome: o.Clone(), Open: open})
 			}
 		}
-		for id, mr := range t.models {
-			if _, known := learned[id]; !known && mr.learned(o, decision.Time(recorded)) {
-				learned[id] = UndoneModel{ID: id, Key: mr.Record().Key}
-			}
-		}
 	})
-	if done.Outcomes == 0 && c.Undone == 0 {
+	if !found && c.Undone == 0 {
 		return done, decision.Errorf(decision.KindNotFound,
 			"there are no outcomes of an import %q: it has another name, it is undone, or its outcomes are no longer in the history", c.ImportID)
 	}

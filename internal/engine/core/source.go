@@ -41,6 +41,7 @@ type Source struct {
 	answers                  atomic.Int64 // labels of remembered decisions
 	mixed                    atomic.Int64 // rows up to the last batch of successes
 	pasts                    atomic.Pointer[learn.Pasts]
+	rejoined                 atomic.Pointer[map[decision.InteractionID]bool]
 	ties                     atomic.Pointer[learn.Ties]
 	offerName                atomic.Pointer[offerName]
 	dropped                  atomic.Pointer[learn.Dropped]
@@ -91,7 +92,7 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	scan := func(f func(*decision.Outcome) error) error {
 		var unjoined, ignoredSilence, answers int64
 		defer func() {
-			s.unjoined.Store(max(unjoined, 0)) // the history may begin between an outcome and its rejoin
+			s.unjoined.Store(unjoined)
 			s.ignoredSilence.Store(ignoredSilence)
 			s.answers.Store(answers)
 		}()
@@ -101,9 +102,6 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 			}
 			if !s.Spec.Admits(s.ModelID, o) {
 				return nil
-			}
-			if _, _, labels := s.Spec.Label(o); labels && o.Original != nil {
-				unjoined--
 			}
 			if isLost(o) || unrecorded.has(o) || isOpen(o) && !s.open.takes(o) {
 				return nil
@@ -119,7 +117,7 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 			pasts.Correct(o)
 			return f(o)
 		}
-		if err := s.each(ctx, admitted); err != nil {
+		if err := s.eachRejoined(ctx, admitted); err != nil {
 			return err
 		}
 		return s.open.eachSilent(s.Through, isOpen, admitted)
@@ -163,6 +161,42 @@ func (s *Source) each(ctx context.Context, f func(*decision.Outcome) error) erro
 	return s.Machine.History.ScanFrom(ctx, s.Ordinal, s.After, s.Through, f)
 }
 
+// eachRejoined is each, but for a model that learns from silence a rejoin takes the place of its outcome.
+func (s *Source) eachRejoined(ctx context.Context, f func(*decision.Outcome) error) error {
+	if !s.Spec.Reward.Silence {
+		return s.each(ctx, f)
+	}
+	rejoined, err := s.findRejoined(ctx)
+	if err != nil {
+		return err
+	}
+	return s.each(ctx, func(o *decision.Outcome) error {
+		if rejoined[o.ID] {
+			return nil
+		}
+		o.Original = nil
+		return f(o)
+	})
+}
+
+// findRejoined returns the outcomes that have a rejoin. The first call finds them.
+func (s *Source) findRejoined(ctx context.Context) (map[decision.InteractionID]bool, error) {
+	if found := s.rejoined.Load(); found != nil {
+		return *found, nil
+	}
+	found := map[decision.InteractionID]bool{}
+	err := s.each(ctx, func(o *decision.Outcome) error {
+		if o.Original != nil {
+			found[o.Original.ID] = true
+		}
+		return nil
+	})
+	if err == nil {
+		s.rejoined.Store(&found)
+	}
+	return found, err
+}
+
 // Pasts returns the corrections of the interaction features of a training. The first call finds them.
 func (s *Source) Pasts(ctx context.Context) (*learn.Pasts, error) {
 	if s.At == 0 || len(s.Spec.InteractionInputs) == 0 {
@@ -203,7 +237,7 @@ func (s *Source) incomplete(windowOf func(*decision.Outcome) decision.Time) (isO
 		case o.Joined:
 			return loss.Has(losses, o, windowOf(o))
 		}
-		return o.MayRejoin() && loss.Follows(losses, decision.Time(o.At), windowOf(o))
+		return o.Unjoined() && o.ImportID == "" && loss.Follows(losses, decision.Time(o.At), windowOf(o))
 	}
 	return isOpen, isLost
 }

@@ -175,7 +175,7 @@ func (s *Source) findUnrecorded(ctx context.Context) (*unrecorded, error) {
 	isOpen, isLost := s.incomplete(window)
 	isRecorded := s.recorded(window)
 	families := map[string]*familyMarks{}
-	err := s.each(ctx, func(o *decision.Outcome) error {
+	err := s.eachRejoined(ctx, func(o *decision.Outcome) error {
 		at, joined := o.DecidedAt()
 		positive, _, labels := s.Spec.Label(o)
 		if !joined || !labels || !s.Spec.Admits(s.ModelID, o) || isOpen(o) || isLost(o) {

@@ -17,6 +17,10 @@ import (
 // maxRejoins is how many outcomes are rejoined by one request to the log.
 const maxRejoins = 500
 
+// maxEarly is how long before its decision the timestamp of an outcome may be, in milliseconds. A client's
+// clock may be slow, or have only seconds.
+const maxEarly = 60_000
+
 // rejoin joins the outcomes that came while this node was away. It reports false if it must be tried
 // again before silence is recorded.
 func (s *Outcomes) rejoin(ctx context.Context) bool {
@@ -43,7 +47,7 @@ func (s *Outcomes) rejoinTenant(ctx context.Context, t *catalogue.Tenant, after,
 	var decisions []pending.Match
 	var outcomes []*decision.Outcome
 	propose := func() error {
-		errs := s.proposeJoined(ctx, decisions, func(i int) decision.Outcome { return rejoinOf(outcomes[i]) })
+		errs := s.proposeJoined(ctx, decisions, func(i int) decision.Outcome { return rejoinOf(outcomes[i], s.Level()) })
 		decisions, outcomes = decisions[:0], outcomes[:0]
 		return cmp.Or(errs...)
 	}
@@ -66,7 +70,7 @@ func (s *Outcomes) rejoinTenant(ctx context.Context, t *catalogue.Tenant, after,
 func (s *Outcomes) decisionOf(t *catalogue.Tenant, o *decision.Outcome) (m pending.Match, ok bool) {
 	d := &s.Machine.Directory
 	// A limited key must name a model of its families, so the family stands for the key's scope.
-	if !o.MayRejoin() || o.Family != "" && !d.SilentFamilies().Has(t.ID, o.Family) {
+	if !o.MayRejoin(s.Level()) || o.Family != "" && !d.SilentFamilies().Has(t.ID, o.Family) {
 		return m, false
 	}
 	m = s.pending.Seek(t.Ordinal, t.ID, &pending.Question{ID: o.DecisionID, OfferID: o.OfferID, CustomerID: o.CustomerID, ModelID: o.ModelID, Family: o.Family})
@@ -77,16 +81,19 @@ func (s *Outcomes) decisionOf(t *catalogue.Tenant, o *decision.Outcome) (m pendi
 	if mr := d.Models().Get(m.ModelID); mr != nil && age > d.SilentFamilies().Window(mr.ID, mr.Actor.Published().Spec) {
 		return m, false
 	}
-	return m, age >= 0 || o.Lost() // a client may have used its id before
+	return m, age >= -maxEarly || o.Lost() // a client may have used its id before
 }
 
 // rejoinOf returns a recorded outcome as it is sent again, before its decision completes it.
-func rejoinOf(recorded *decision.Outcome) decision.Outcome {
+func rejoinOf(recorded *decision.Outcome, level uint8) decision.Outcome {
 	o := *recorded
 	o.IdempotencyKey = ""
 	o.Original = &decision.Original{
 		ID: o.ID, ModelID: o.ModelID, OfferID: o.OfferID, CategoryID: o.CategoryID, ChannelID: o.ChannelID,
 		Class: o.Class, ByContact: o.ByContact, Before: o.Before, Earlier: o.Earlier,
+	}
+	if r := o.Original; level >= decision.LevelWhole {
+		r.Whole, r.Family, r.Attributes, r.OfferAttributes = true, o.Family, o.Attributes, o.OfferAttributes
 	}
 	return o
 }

@@ -140,7 +140,9 @@ func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
 			o.Seen = decision.Seen{}
 		}
 		if o.Original != nil {
-			level = command.LevelRejoin
+			if level = max(level, command.LevelRejoin); o.Original.Whole {
+				level = max(level, decision.LevelWhole)
+			}
 		}
 		o.OtherChannel = o.OtherChannel && channel
 	}

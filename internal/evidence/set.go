@@ -16,7 +16,7 @@ type Outcome struct {
 	ChannelID  string
 	At         int64 // Unix milliseconds
 	Positive   bool
-	Weight     float64 // below 0 it takes a negative back
+	Weight     float64 // below 0 it takes an outcome back
 	// Score is the model's own score of what was offered, before any correction,
 	// when Scored.
 	Score  float64

@@ -58,6 +58,7 @@ func (s shop) pastVisits(count int, ago decision.Time, dismissEvery int) {
 
 // A champion that ignores silence has served. Then a challenger that learns it joins the family.
 func TestTrainingAfterSilenceIsSwitchedOn(t *testing.T) {
+	t.Parallel()
 	f := func(dismissEvery, wantRows int, wantWarning string) {
 		t.Helper()
 		n := fresh(t, quick)

@@ -56,7 +56,7 @@ func (s *Source) TakeOpen(ctx context.Context, ask func(context.Context, *Source
 	// A file may bring successes long after their timestamps. So the time of recording is taken to be
 	// the latest time in the log so far, and successes are known only up to the last one.
 	var clock, known decision.Time
-	err := s.each(ctx, func(o *decision.Outcome) error {
+	err := s.eachRejoined(ctx, func(o *decision.Outcome) error {
 		at, ok := o.DecidedAt()
 		if !ok {
 			return nil

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/durable"
@@ -22,6 +23,8 @@ type directory struct {
 	root string
 	// shared: who may enter the directory may read what is in it.
 	shared bool
+	// existed: the directory was there. If it is gone, a new one may be on another disk.
+	existed *atomic.Bool
 }
 
 // partSuffix ends the names of files that are being written.
@@ -75,8 +78,14 @@ func (d directory) Put(ctx context.Context, name string, from io.Reader, size in
 }
 
 func (d directory) makeFolder(path string) error {
-	if err := durable.MkdirAll(d.root, 0o700); err != nil || !d.shared {
-		return errors.Join(err, durable.MkdirAll(path, 0o700))
+	if _, err := os.Stat(d.root); errors.Is(err, fs.ErrNotExist) && d.existed.Load() {
+		return fmt.Errorf("the directory %s is gone: mount its volume, or make it again", d.root)
+	}
+	if err := durable.MkdirAll(d.root, 0o700); err != nil {
+		return err
+	}
+	if d.existed.Store(true); !d.shared {
+		return durable.MkdirAll(path, 0o700)
 	}
 	return durable.MkdirAll(path, 0o755)
 }

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -47,7 +49,10 @@ func Open(location string) (Store, error) {
 	if location == "" {
 		return nil, fmt.Errorf("a store needs a directory or s3://BUCKET/PREFIX")
 	}
-	return directory{root: location}, nil
+	d := directory{root: location, existed: new(atomic.Bool)}
+	_, err := os.Stat(location)
+	d.existed.Store(err == nil)
+	return d, nil
 }
 
 // OpenShared is Open of a store that others read: in a directory, who may enter it may read

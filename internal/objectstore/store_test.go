@@ -120,6 +120,26 @@ func TestAbandonedParts(t *testing.T) {
 	}
 }
 
+// A directory that is gone may be on a volume that is not mounted. A new one would be on another disk.
+func TestADirectoryThatIsGoneIsNotMadeAgain(t *testing.T) {
+	for _, dir := range []string{t.TempDir(), filepath.Join(t.TempDir(), "new")} {
+		s := open(t, dir)
+		put := func() error { return s.Put(t.Context(), "a/b", strings.NewReader("c"), 1) }
+		if filepath.Base(dir) == "new" && put() != nil {
+			t.Fatal("the first Put does not make the directory")
+		}
+		if err := os.RemoveAll(dir); err != nil {
+			t.Fatal(err)
+		}
+		if err := put(); err == nil || !strings.Contains(err.Error(), "mount") {
+			t.Errorf("Put() = %v, want an error that names the volume", err)
+		}
+		if err := errors.Join(os.MkdirAll(dir, 0o700), put()); err != nil {
+			t.Errorf("with the directory back: %v", err)
+		}
+	}
+}
+
 // Who reads an error in the log knows what to change.
 func TestErrorsNameTheCause(t *testing.T) {
 	for name, c := range map[string]struct {

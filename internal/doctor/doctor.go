@@ -228,6 +228,9 @@ func OfCluster(s *api.ClusterStatus) (found []Ailment) {
 			found = appendExpiry(found, "node "+n.ID+": the "+c.Of, c.Expires)
 		}
 		for _, a := range OfMember(&n) {
+			if len(s.Nodes) == 1 && a.Runbook == "praetorclockwrong" { // it is compared with the time in the log
+				a.Do = "if its clock is right now, do not restart it: the time in its log follows within ten minutes; else " + a.Do
+			}
 			if a != noMajority {
 				a.What = "node " + n.ID + ": " + a.What
 			}

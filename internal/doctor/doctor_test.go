@@ -122,6 +122,13 @@ func TestDoctorSeesTheCertificatesOfOtherMembers(t *testing.T) {
 	}
 }
 
+func TestDoctorDoesNotBlameTheCorrectedClockOfANodeAlone(t *testing.T) {
+	found := OfCluster(&api.ClusterStatus{Nodes: []api.NodeStatus{{ID: "n1", Role: "leader", Healthy: true, NodeDetail: api.NodeDetail{ClockSkewMs: -90_000}}}})
+	if len(found) != 1 || !strings.Contains(found[0].Do, "ten minutes") {
+		t.Errorf("got %v, want the advice to wait", found)
+	}
+}
+
 func TestDoctorSeesTheClocksAndFilesOfOtherMembers(t *testing.T) {
 	for _, c := range []struct {
 		detail api.NodeDetail

@@ -25,10 +25,12 @@ type startingAnswer struct {
 }
 
 func (s *Server) starting() Starting {
-	if s.cfg.Starting == nil {
-		return Starting{Step: "opening the engine"}
+	if s.cfg.Starting != nil {
+		if r := s.cfg.Starting(); r.Step != "" {
+			return r
+		}
 	}
-	return s.cfg.Starting()
+	return Starting{Step: "opening the engine"}
 }
 
 // healthz says that the process answers, from the first moment on.

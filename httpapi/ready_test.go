@@ -33,6 +33,13 @@ func TestReadyForWhat(t *testing.T) {
 	}
 }
 
+func TestAStartHasAlwaysAStep(t *testing.T) {
+	s := &Server{}
+	if s.cfg.Starting = func() Starting { return Starting{} }; s.starting().Step == "" {
+		t.Error("got no step before the first one, want a reason for /readyz")
+	}
+}
+
 // A node that restores its state for minutes is alive, and says how far it is.
 func TestProbesBeforeTheEngine(t *testing.T) {
 	cfg := DefaultConfig()

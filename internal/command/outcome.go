@@ -9,6 +9,7 @@ import (
 
 // The binary form of an outcome, the same in the log and in the history:
 //
+//	outage     optional: the byte markOutage
 //	original   optional: the byte markOriginal, then see appendOriginal
 //	whole      optional, after an original: the byte markWhole, then its family and its two rows
 //	channel    optional: the byte markChannel, then the decision's channel, length-prefixed
@@ -45,6 +46,7 @@ const (
 	markOriginal   = markTime | 16
 	markChannel    = markTime | 32
 	markWhole      = markTime | 64
+	markOutage     = markTime | 128
 )
 
 // LevelDecided is the level of the builds that read the time of an outcome's decision.
@@ -62,6 +64,9 @@ const LevelRejoin = 14
 // LevelChannel is the level of the builds that read the channel of an outcome's decision.
 const LevelChannel = 14
 
+// LevelOutage is the level from which decisions that were made in an outage of writes are left out.
+const LevelOutage = 15
+
 // minFieldSize is the encoded size of the shortest field: an empty name and its
 // kind.
 const minFieldSize = 2
@@ -69,6 +74,9 @@ const minFieldSize = 2
 // AppendOutcome appends the outcome as its sender knows it: without what
 // applying it adds (ID, Class, Before).
 func AppendOutcome(b []byte, o *decision.Outcome) []byte {
+	if o.InOutage {
+		b = append(b, markOutage)
+	}
 	if o.Original != nil {
 		b = appendOriginal(append(b, markOriginal), o.Original)
 	}
@@ -217,6 +225,10 @@ func decided(o *decision.Outcome) bool { return o.Family != "" || len(o.OfferAtt
 func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 	attributes, context, offer := o.Attributes[:0], o.Context[:0], o.OfferAttributes[:0]
 	flags, decidedAt := r.Byte(), int64(0)
+	inOutage := flags == markOutage
+	if inOutage {
+		flags = r.Byte()
+	}
 	var original *decision.Original
 	if flags == markOriginal {
 		if original, flags = readOriginal(r), r.Byte(); flags == markWhole {
@@ -248,7 +260,7 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 		IdempotencyKey: r.String(), At: r.Varint(),
 		Direction: decision.Direction(flags >> directionShift & directionMask), Joined: flags&flagJoined != 0,
 		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt), Unassigned: unassigned, Seen: seen, Original: original,
-		OtherChannel: otherChannel, DecidedChannel: channel,
+		OtherChannel: otherChannel, DecidedChannel: channel, InOutage: inOutage,
 	}
 	if flags&flagValue != 0 {
 		o.HasValue, o.ConversionValue = true, r.Float()

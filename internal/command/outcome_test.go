@@ -42,7 +42,9 @@ func TestOutcomeRoundTrip(t *testing.T) {
 	elsewhere.OtherChannel, elsewhere.DecidedChannel = true, "mail"
 	whole := elsewhere
 	whole.Original = &decision.Original{ID: rejoin.Original.ID, Whole: true, Family: "f", Attributes: full.Attributes, OfferAttributes: full.Context}
-	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin, elsewhere, whole} {
+	inOutage := whole
+	inOutage.InOutage = true
+	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin, elsewhere, whole, inOutage} {
 		b := AppendOutcome(nil, &want)
 		r := wire.NewReader(string(b))
 		var got decision.Outcome

@@ -101,6 +101,9 @@ type Outcome struct {
 	// Unassigned: the joined decision got its model from no experiment. The request named the model or no
 	// customer, or the champion answered for a challenger. It is set only while some experiment is active.
 	Unassigned bool
+	// InOutage: the joined decision was made while its node took no writes, and its family learns from
+	// silence. Other such decisions have lost their answers, so this one is in no rate.
+	InOutage bool
 	// Decided is when a joined decision was made whose id does not say that; 0: not known. See DecidedAt.
 	Decided Time
 	// OtherChannel: the joined decision has another channel than the outcome, DecidedChannel. That is

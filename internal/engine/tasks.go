@@ -86,6 +86,7 @@ func (e *Engine) periodicTasks() []*task {
 	steady := func(do func(context.Context, decision.Time)) func() work {
 		return always(func(ctx context.Context, _ time.Time) { do(ctx, e.DecisionTime().Steady()) })
 	}
+	outages := outcomes.NewOutages(e.Outcomes)
 	return []*task{
 		{name: "retrain", interval: 10 * time.Second, leader: true, begin: func() work { return training.NewRetrainer(e.Training).Look }},
 		{name: "evolve", interval: time.Second, leader: true, begin: func() work { return training.NewEvolver(e.Training).Look }},
@@ -106,6 +107,7 @@ func (e *Engine) periodicTasks() []*task {
 		{name: "replicate_offer_names", interval: time.Second, begin: at(e.Monitoring.OfferNames.Replicate)},
 		{name: "count_silence", interval: outcomes.CountInterval, begin: steady(e.Outcomes.CountSilence)},
 		{name: "silence", interval: time.Second, begin: steady(e.Outcomes.RecordSilence)},
+		{name: "outages", interval: outcomes.OutageInterval, begin: always(func(context.Context, time.Time) { outages.Look(e.DecisionTime(), e.TakesWrites() == nil) })},
 		{name: "absent_nodes", interval: 2 * time.Second, begin: at(outcomes.NewAbsences(e.Outcomes).Look)},
 		{name: "lake", interval: min(time.Second, e.config.Lake.Every), leader: true, begin: func() work { return lakes.NewWriter(e.Lakes).Look }},
 		{name: "lake_decisions", interval: e.config.Lake.Every, begin: always(func(ctx context.Context, _ time.Time) { e.Lakes.ShipDecisions(ctx) })},

@@ -51,7 +51,11 @@ func (s *Spec) first(o *decision.Outcome) bool {
 // not learn the outcome either: it would hear successes alone. The others learn from what
 // the outcome brings, if it brings what they learn from. A rejoin is for the models that
 // waited for it. A caller that takes the recorded outcome back passes its rejoin without Original.
+// After an outage it is the successes that are missing.
 func (s *Spec) knows(o *decision.Outcome) bool {
+	if o.InOutage && s.Reward.Silence {
+		return false
+	}
 	if o.Original != nil {
 		recorded := o.AsRecorded()
 		return s.Reward.Silence && recorded.Lost()

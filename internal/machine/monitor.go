@@ -34,7 +34,7 @@ func (m *Machine) countForModel(ctx *entryContext, t *tenantRuntime, o *decision
 
 // join joins an outcome to the score that it followed, where this node served that.
 func (m *Machine) join(t *tenantRuntime, o *decision.Outcome) {
-	if m.local.Recorder == nil {
+	if m.local.Recorder == nil || o.InOutage {
 		return
 	}
 	m.local.Recorder.Join(t.ID, o, m.silenceWindow(t, o), func(model string) (positive, ok bool) {

@@ -15,6 +15,9 @@ var offerCommands = []declared{
 // count counts an outcome for its offer, its model and the experiments that it belongs to. Where
 // the silence of its decision counted before, an answer takes its place.
 func (m *Machine) count(ctx *entryContext, t *tenantRuntime, o *decision.Outcome, impression bool) {
+	if o.InOutage {
+		return
+	}
 	m.Catalogue.CountOutcome(t.ID, o, m.silenceWindow(t, o), ctx.at)
 	if !o.Joined && o.DecisionID != "" {
 		m.countLate(ctx, t, o)

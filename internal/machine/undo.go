@@ -45,7 +45,7 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 			done.Outcomes++
 		}
 		m.forgetKey(ctx, t, o)
-		if catalogue.Labels(o) && o.Original == nil {
+		if catalogue.Labels(o) && o.Original == nil && !o.InOutage {
 			counted.EachTrial(o, func(experimentID, variant string) {
 				m.Trials.Unanswer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At))
 			})
@@ -123,7 +123,7 @@ func (m *Machine) reopen(ctx *entryContext, t *tenantRuntime, o *decision.Outcom
 	if m.local.Pending != nil {
 		m.local.Pending.Unlabel(t.Ordinal, t.ID, o)
 	}
-	if o.Counted == nil {
+	if o.Counted == nil || o.InOutage {
 		return true
 	}
 	silence := o.Unanswered()

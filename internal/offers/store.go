@@ -170,10 +170,10 @@ func (e entry) grouped() Counts {
 }
 
 // Record counts an outcome on the day of its contact; now is the time of the log. One of a day that
-// is not stored any more is dropped.
+// is not stored any more is dropped, and so is one of a decision in an outage.
 func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, now decision.Time, level uint8) {
 	e := entryOf(o, impression, level)
-	if e.Counts = e.grouped(); e.Counts == (Counts{}) && e.doubts == (doubts{}) {
+	if e.Counts = e.grouped(); o.InOutage || e.Counts == (Counts{}) && e.doubts == (doubts{}) {
 		return
 	}
 	s.count(tenantID, placeOf(o, impression), e, now)
@@ -260,7 +260,9 @@ func (s *Store) own(t *tenant, i int) *series {
 // Undo takes an outcome back that was counted. The day stays, also without an outcome. What
 // was moved to the totals since stays there.
 func (s *Store) Undo(tenantID string, o *decision.Outcome, impression bool, level uint8) {
-	s.uncount(tenantID, placeOf(o, impression), entryOf(o, impression, level))
+	if !o.InOutage {
+		s.uncount(tenantID, placeOf(o, impression), entryOf(o, impression, level))
+	}
 }
 
 func (s *Store) uncount(tenantID string, at place, e entry) {

@@ -33,6 +33,8 @@ type Match struct {
 	Ambiguous bool
 	// Own: the key that sends the outcome chose the decision's id.
 	Own bool
+	// InOutage: the decision was made while its node took no writes.
+	InOutage bool
 }
 
 // Seek returns a decision with one of its offers, for an outcome that is to be recorded: the
@@ -51,7 +53,7 @@ func (s *Store) Seek(tenant uint32, tenantID string, q *Question) (best Match) {
 
 // withComing counts one more outcome that is on its way.
 func withComing(flags byte) byte {
-	if flags > 0xff-oneComing {
+	if flags&allComing == allComing {
 		return flags
 	}
 	return flags + oneComing
@@ -62,7 +64,7 @@ func withComing(flags byte) byte {
 // learn from silence, the end of the window means nothing any more.
 func (s *Store) Label(tenant uint32, tenantID, id string, at decision.Time, success bool, all func(family string) bool) {
 	s.mark(tenant, tenantID, id, func(v view, flags *byte) {
-		if *flags >= oneComing {
+		if *flags&allComing != 0 {
 			*flags -= oneComing
 		}
 		if !all(v.family()) {

@@ -14,6 +14,9 @@ import (
 // flag movedHistories, their histories follow.
 const movedHistories = 0x80
 
+// movedOutage stands for flagOutage, whose bit that is.
+const movedOutage = 0x40
+
 // Parts is in how many parts the decisions of a tenant are read.
 const Parts = shardCount
 
@@ -49,6 +52,9 @@ func (sh *shard) knows(v *view, c *chunk, at int) bool {
 func (v *view) appendAll(b []byte, window decision.Time, node uint32) []byte {
 	flags := len(b)
 	b = append(b, v.flags&(flagLabeled|flagCounted))
+	if v.flags&flagOutage != 0 {
+		b[flags] |= movedOutage
+	}
 	b = wire.AppendUvarint(b, uint64(window))
 	b = wire.AppendBytes(b, v.appendID(nil, node))
 	b = wire.AppendUvarint(b, uint64(v.at))
@@ -133,7 +139,11 @@ func (s *Store) Take(all []Moved) {
 	for i := range all {
 		if d := &all[i]; !s.has(&d.Decision) {
 			d.Steps = max(now.Steps, d.At-now.Steady()) // one with a date in the future counts as made now
-			s.remember(&d.Decision, d.flags, true)
+			flags := d.flags &^ movedOutage
+			if flags != d.flags {
+				flags |= flagOutage
+			}
+			s.remember(&d.Decision, flags, true)
 		}
 	}
 }

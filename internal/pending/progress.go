@@ -20,6 +20,7 @@ import (
 // It is not synced while the node runs: an older time only makes a loss seem larger.
 //
 // A node that stops writes a second file, with the ending ".rejoined": see Rejoined; 8 bytes, little endian.
+// With an outage that it has not reported it writes a third, ".outage": Since and Until, in the same form.
 type Progress struct {
 	mu               sync.Mutex
 	path             string
@@ -28,11 +29,15 @@ type Progress struct {
 	resumed          bool // the node stopped before, and saved its decisions
 	reported         atomic.Bool
 	rejoined         uint64
+
+	outageMu sync.Mutex // not mu, which is held while a report waits for the log
+	outage   Outage
 }
 
 const (
 	progressSize   = 9
 	rejoinedEnding = ".rejoined"
+	outageEnding   = ".outage"
 	notYet         = math.MaxUint64 // Rejoined of a node that started without decisions, until it is set
 )
 
@@ -50,7 +55,7 @@ func OpenProgress(path string, now decision.Time, loaded bool) (*Progress, error
 	} else if b, err := os.ReadFile(path + rejoinedEnding); err == nil && len(b) == 8 {
 		p.rejoined = binary.LittleEndian.Uint64(b)
 	}
-	return p, p.write(0, os.O_SYNC)
+	return p, errors.Join(p.loadOutage(), p.write(0, os.O_SYNC))
 }
 
 // Reported reports whether the log has every loss of the node's decisions. After a restart that
@@ -111,7 +116,7 @@ func (p *Progress) Saved() error {
 	if p.rejoined == notYet {
 		p.rejoined = 0
 	}
-	return errors.Join(os.WriteFile(p.path+rejoinedEnding, binary.LittleEndian.AppendUint64(nil, p.rejoined), 0o600), p.write(1, os.O_SYNC))
+	return errors.Join(p.saveOutage(), os.WriteFile(p.path+rejoinedEnding, binary.LittleEndian.AppendUint64(nil, p.rejoined), 0o600), p.write(1, os.O_SYNC))
 }
 
 func (p *Progress) write(saved byte, flag int) error {

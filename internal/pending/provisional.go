@@ -151,7 +151,7 @@ func (p *pass) over(sh *shard, q *queue, stage int, until decision.Time) {
 
 // counts says whether the silence of a decision counts from an age on.
 func (p *pass) counts(sh *shard, v *view, at place, stage int) bool {
-	if v.flags&(flagLabeled|flagCounted) != 0 || v.flags >= oneComing || !p.asks(v.tenantID, v.family()) {
+	if v.flags&(flagLabeled|flagCounted|allComing|flagOutage) != 0 || !p.asks(v.tenantID, v.family()) {
 		return false
 	}
 	var text [64]byte

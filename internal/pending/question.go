@@ -16,14 +16,16 @@ import (
 // customer, the model, its family and the key's families. Only then may a match be ambiguous. The hints may
 // be followed by the key's id for each decision. Only then may a match have the bit ownBit. The keys
 // may be followed by the byte 1. Only then may a match have the bit seenBit: the history follows it.
+// No decision has outageBit before command.LevelOutage.
 const (
 	unknown = iota
 	matched
 	matchedCounted
 	matchedAmbiguous
 
-	ownBit  = 0x80
-	seenBit = 0x40
+	ownBit    = 0x80
+	seenBit   = 0x40
+	outageBit = 0x20
 )
 
 // Question says which decision an outcome means. Families may use the same id for their decisions.
@@ -133,6 +135,9 @@ func (s *Store) Answer(question string) ([]byte, error) {
 		if m.Own {
 			bits = ownBit
 		}
+		if m.InOutage {
+			bits |= outageBit
+		}
 		if seen && m.Seen.Known {
 			bits |= seenBit
 		}
@@ -160,10 +165,10 @@ func ReadAnswer(answer string, count int) ([]Match, error) {
 	r := wire.NewReader(strings.Clone(answer))
 	for i := range all {
 		head := r.Byte()
-		known := head &^ (ownBit | seenBit)
+		known := head &^ (ownBit | seenBit | outageBit)
 		if known != unknown {
 			all[i] = readMatch(&r)
-			all[i].Ambiguous, all[i].Own = known == matchedAmbiguous, head&ownBit != 0
+			all[i].Ambiguous, all[i].Own, all[i].InOutage = known == matchedAmbiguous, head&ownBit != 0, head&outageBit != 0
 		}
 		if known == matchedCounted {
 			all[i].Counted = command.ReadCounted(&r)

@@ -30,7 +30,9 @@ const (
 	flagOwnID   = 1 // the id is one that this node made
 	flagLabeled = 2 // an outcome labelled the decision
 	flagCounted = 4 // its silence counts provisionally
-	oneComing   = 8 // the highest 5 bits count the outcomes that are on their way
+	oneComing   = 8 // the bits of allComing count the outcomes that are on their way
+	allComing   = 15 * oneComing
+	flagOutage  = 128 // see outage.go
 	refSize     = 3
 	ownIDSize   = 7
 	maxChunk    = 1 << (8 * refSize)
@@ -225,7 +227,7 @@ func (v *view) match(offerID string, node uint32) (m Match, ok bool) {
 		counted = v.ranking().counted()
 	}
 	m = Match{
-		ID: string(v.appendID(nil, node)), TenantID: strings.Clone(v.tenantID), Tenant: v.tenant, At: v.at,
+		ID: string(v.appendID(nil, node)), TenantID: strings.Clone(v.tenantID), Tenant: v.tenant, At: v.at, InOutage: v.flags&flagOutage != 0,
 		ModelID: strings.Clone(v.model.String()), Family: strings.Clone(v.model.String()),
 		Variant: strings.Clone(v.model.String()), ExperimentID: strings.Clone(v.model.String()),
 		ChannelID: strings.Clone(v.model.String()), Version: v.model.Uvarint(),

@@ -121,7 +121,7 @@ func (sh *shard) appendSilent(b []byte, of *Silent, q *queue, number uint64) (_ 
 		shared, _, to := c.head(at)
 		if !shared {
 			if v := viewOf(c, at); v.tenant == of.Tenant && v.tenantID == of.TenantID && sampled(hashOf(v.tenant, v.appendID(text[:0], sh.store.node)), of.level) {
-				if m, ok := sh.silent(&v, c, at, asks); ok {
+				if m, ok := sh.silent(&v, c, at, asks); ok && !m.InOutage {
 					b = m.appendSilent(b)
 				}
 			}

@@ -73,7 +73,8 @@ type Store struct {
 	node    uint32
 	clock   clock
 	shards  [shardCount]shard
-	encode  sync.Pool // of *record
+	encode  sync.Pool     // of *record
+	flags   atomic.Uint32 // of new decisions
 
 	used    atomic.Int64 // bytes
 	tenants sync.Map     // number → *usage
@@ -160,7 +161,7 @@ func Mark(family string) uint16 { return uint16(hashOf(0, family)) }
 // Remember keeps a decision until its window ends. It copies what it keeps, waits for
 // nothing but a short lock, and does not allocate in the steady state. When memory runs
 // short it keeps a sample, see DESIGN.md.
-func (s *Store) Remember(d *Decision) { s.remember(d, 0, false) }
+func (s *Store) Remember(d *Decision) { s.remember(d, byte(s.flags.Load()), false) }
 
 func (s *Store) remember(d *Decision, flags byte, moved bool) {
 	u := s.usage(d.Tenant)

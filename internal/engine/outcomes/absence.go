@@ -94,7 +94,7 @@ func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 // reported reports whether the log has a loss of a node from after it was seen.
 func (a *Absences) reported(id string, p *presence) bool {
 	return slices.ContainsFunc(machine.Part[*loss.List](&a.outcomes.Machine.Directory).Of(""), func(l loss.Loss) bool {
-		return l.Node == decision.NodeNumber(id) && l.Started >= p.seen
+		return l.Node == decision.NodeNumber(id) && l.Outage == 0 && l.Started >= p.seen
 	})
 }
 

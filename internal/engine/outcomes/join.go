@@ -165,6 +165,7 @@ func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome, mark 
 // complete fills in what the outcome does not say itself.
 func (s *Outcomes) complete(tenantID string, o *decision.Outcome, m *pending.Match) {
 	o.Joined, o.Counted, o.Seen, o.Unassigned = true, m.Counted, m.Seen, m.ExperimentID == ""
+	o.InOutage = m.InOutage && s.Machine.Directory.SilentFamilies().Has(tenantID, m.Family)
 	if _, known := o.DecidedAt(); !known {
 		o.Decided = m.At
 	}

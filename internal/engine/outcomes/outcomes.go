@@ -25,6 +25,7 @@ type Outcomes struct {
 	decisions   *decisionlog.Log
 	marks       marks
 	start       start
+	recovery    recovery
 }
 
 // New returns what records outcomes on a node.

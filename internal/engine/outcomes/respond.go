@@ -144,6 +144,9 @@ func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
 				level = max(level, decision.LevelWhole)
 			}
 		}
+		if o.InOutage = o.InOutage && s.Level() >= command.LevelOutage; o.InOutage {
+			level = max(level, command.LevelOutage)
+		}
 		o.OtherChannel = o.OtherChannel && channel
 	}
 	return level

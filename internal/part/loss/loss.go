@@ -28,7 +28,7 @@ const maxLosses = 1000
 // Lag is how far Through may be behind the end of a node, in milliseconds: it moves on every second.
 const Lag = 2000
 
-// Loss says that a node is gone for good, or started without the decisions that it had.
+// Loss says that a node is gone for good, started without the decisions that it had, or had an outage.
 type Loss struct {
 	Node uint32 `json:"node"` // its decision.NodeNumber
 	// Through: the node had recorded the silence of all reward windows that ended until then.
@@ -36,6 +36,21 @@ type Loss struct {
 	Started decision.Time `json:"started" since:"7"`
 	// TenantID names the tenant that brought the loss from another cluster; empty: it is of all.
 	TenantID string `json:"tenantId,omitempty"`
+	// Outage is set if the node kept its decisions, and took no writes for so long from Started on. Then it
+	// is answers that are missing. The decisions of that time itself have decision.Outcome.InOutage.
+	Outage decision.Time `json:"outage,omitempty" since:"15"`
+}
+
+// outageReach is how many times its own length an outage reaches back. Answers get rarer with time, so
+// an older decision loses less than one in so many. A short outage must not cost a long window.
+const outageReach = 16
+
+// reach returns how long before the loss a decision with a reward window may have been made.
+func (l *Loss) reach(window decision.Time) decision.Time {
+	if l.Outage != 0 {
+		return min(window, outageReach*l.Outage)
+	}
+	return window
 }
 
 // KindAbsence is the kind of the command that an Absence is.
@@ -57,7 +72,7 @@ func Has(all []Loss, o *decision.Outcome, window decision.Time) bool {
 	if id, ok := decision.ParseDecisionID(o.DecisionID); ok {
 		second := decision.Time(id.Seconds) * 1000
 		return slices.ContainsFunc(all, func(l Loss) bool {
-			return l.Node == id.Node && second+1000+window > l.Through && second <= l.Started
+			return l.Node == id.Node && second+1000+l.reach(window) > l.Through && second <= l.Started
 		})
 	}
 	// An id that the client chose names no node. So the decisions of all nodes are
@@ -68,13 +83,15 @@ func Has(all []Loss, o *decision.Outcome, window decision.Time) bool {
 	} else if o.Type == decision.NoResponse {
 		at -= window
 	}
-	return slices.ContainsFunc(all, func(l Loss) bool { return at+window > l.Through && at <= min(l.Through+Lag, l.Started) })
+	return slices.ContainsFunc(all, func(l Loss) bool { return at+l.reach(window) > l.Through && at <= min(l.Through+Lag, l.Started) })
 }
 
 // Follows reports whether an outcome at a time may answer a decision that one of the losses took. It is
 // for outcomes without their decision: a client's id does not show where and when that was made.
 func Follows(all []Loss, at, window decision.Time) bool {
-	return slices.ContainsFunc(all, func(l Loss) bool { return at > l.Through && at <= min(l.Through+Lag, l.Started)+window })
+	return slices.ContainsFunc(all, func(l Loss) bool {
+		return l.Outage == 0 && at > l.Through && at <= min(l.Through+Lag, l.Started)+window
+	})
 }
 
 // List has the losses of a cluster.
@@ -110,7 +127,7 @@ func (s *List) Name() string { return "losses" }
 // Commands implements part.Part.
 func (s *List) Commands() []part.Command {
 	report := func(e *part.Entry, l Loss) (part.Nothing, error) {
-		if !slices.Contains(s.all, l) {
+		if l.Outage == 0 && !slices.Contains(s.all, l) {
 			e.Machine.LoseSilence(l.Through, l.TenantID, "")
 		}
 		s.add(l)

@@ -42,6 +42,21 @@ func TestWhatALossHas(t *testing.T) {
 	}
 }
 
+// A short outage does not cost a long reward window.
+func TestHowFarAnOutageReachesBack(t *testing.T) {
+	all := []Loss{{Through: 998_000, Started: 1_000_000, Outage: 10_000}}
+	for _, c := range []struct {
+		decided, window decision.Time
+		want            bool
+	}{{830_000, 900_000, false}, {840_000, 900_000, true}, {930_000, 60_000, false}, {940_000, 60_000, true}, {1_001_000, 60_000, false}} {
+		for _, id := range []string{"own", string(decision.DecisionID{Seconds: uint32(c.decided / 1000)}.Append(nil))} {
+			if got := Has(all, &decision.Outcome{DecisionID: id, Decided: c.decided}, c.window); got != c.want {
+				t.Errorf("got %v for %s, %+v", got, id, c)
+			}
+		}
+	}
+}
+
 // What was restored can be used, and captured again.
 func FuzzRestore(f *testing.F) {
 	seed, err := json.Marshal([]Loss{{TenantID: "a"}, {TenantID: "b"}})

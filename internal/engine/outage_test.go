@@ -1,0 +1,129 @@
+package engine
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/engine/outcomes"
+	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/offers"
+	"github.com/praetor-engine/praetor/internal/scoring"
+)
+
+// Three of ten customers accept. 100 are asked before an outage of writes, 100 in it and 100 after it.
+func TestAnOutageOfWritesKeepsRatesTrue(t *testing.T) {
+	t.Parallel()
+	for _, c := range []outageCase{
+		{name: "clients give up", length: 20_000, counted: 200, trained: 100},
+		{name: "clients retry", length: 20_000, retry: true, counted: 200, trained: 100},
+		{name: "restart", length: 20_000, retry: true, restart: true, counted: 200, trained: 100},
+		{name: "answers reach other nodes", length: 20_000, elsewhere: true, counted: 300, trained: 300},
+		{name: "change of leader", length: 5000, retry: true, counted: 300, trained: 300},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			withBothIDs(t, c.test)
+		})
+	}
+}
+
+type outageCase struct {
+	name                      string
+	length                    decision.Time
+	retry, restart, elsewhere bool
+	counted, trained          uint64 // decisions
+}
+
+func (c outageCase) test(t *testing.T, clientIDs bool) {
+	t.Parallel()
+	n := fresh(t).naming(clientIDs)
+	n.Outcomes.RecordSilence(n.ctx, now())
+	m := n.model("m", decision.ThompsonBandit, "learningConfig", `{"reward":{"silence":"negative"}}`)
+	x := n.experiment(definition("e", "active", m.ID, 100, n.model("other", decision.ThompsonBandit, "family", `"`+m.Family+`"`).ID, 0))
+	decide := func(at decision.Time) (accepts []machine.OutcomeInput) {
+		for i := range 100 {
+			o := outcome("accept", fmt.Sprint("c", at, i), travel.ID)
+			a := n.answer(scoring.Request{Family: m.Family, At: at, DecisionID: n.decisionID(), CustomerID: o.CustomerID, Offers: []scoring.Offer{travel}})
+			if o.DecisionID, o.ModelID, o.At = strings.Clone(a.DecisionID), m.ID, int64(at); i < 30 {
+				accepts = append(accepts, o)
+			}
+		}
+		return accepts
+	}
+	began := now() + 1000
+	ended := began + c.length
+	n.record(decide(now())...)
+	watch := outcomes.NewOutages(n.Outcomes)
+	watch.Look(Moment{At: began}, true)
+	refused := decide(began + 2000)
+	watch.Look(Moment{At: ended}, false)
+	if c.elsewhere {
+		n.recordUnjoined(refused...)
+	}
+	if c.restart {
+		n = n.restart(t).naming(clientIDs)
+		until(t, n.ctx, func() bool { return n.local.progress.Outage().Until != 0 || len(n.losses()) > 0 })
+	} else {
+		watch.Look(Moment{At: ended}, true)
+	}
+	if c.retry {
+		n.record(refused...)
+	}
+	n.record(decide(ended + 2000)...)
+	later := now() + 2*learn.DefaultRewardWindow
+	until(t, n.ctx, func() bool {
+		n.Outcomes.CountSilence(n.ctx, now()+learn.DefaultRewardWindow/2)
+		n.Outcomes.RecordSilence(n.ctx, later)
+		return n.local.pending.Stats().Decisions == 0
+	})
+	want := func(what string, yes, all uint64) {
+		t.Helper()
+		if all != c.counted || yes*10 != all*3 {
+			t.Errorf("%s: got %d of %d, want 30 %% of %d", what, yes, all, c.counted)
+		}
+	}
+	wantMean := func(what string, all uint64) {
+		t.Helper()
+		got := n.answer(scoring.Request{ModelID: m.ID, Offer: scoring.Offer{ID: travel.ID}, Explain: true}).Arms[0].Mean
+		if mean := (0.3*float64(all) + 1) / float64(all+2); math.Abs(got-mean) > 1e-4 {
+			t.Errorf("%s expects %.4f, want %.4f", what, got, mean)
+		}
+	}
+	wantMean("the model", c.counted)
+	v := n.resultsAt(x.ID, later).Variants[0]
+	want("experiment", v.Positives, v.Samples)
+	total := must(n.Monitoring.Offers(n.tenant, offers.Query{Days: 7}, core.Page{Limit: 1}, later)).Report.Total
+	want("offers", total.Positives, total.Responses)
+	monitored := must(n.Monitoring.Report(n.tenant, m.ID, 7, later)).Total
+	want("monitoring", monitored.Positives, monitored.Responses)
+	n.Training.Clock = func() time.Time { return time.UnixMilli(int64(later)) }
+	if rows := n.train(m.ID).SampleCount; uint64(rows) != c.trained {
+		t.Errorf("a training has %d rows, want %d", rows, c.trained)
+	}
+	wantMean("the trained model", c.trained)
+}
+
+// A window that ended in an outage stays open for as long again, so a repeated outcome finds its decision.
+func TestClientsHaveTimeToRetryAfterAnOutage(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	m := n.model("m", decision.ContextualBandit)
+	n.everyTenthAccepts(m, 100, now())
+	end := now() + learn.DefaultRewardWindow
+	watch := outcomes.NewOutages(n.Outcomes)
+	watch.Look(Moment{At: end - 60_000}, true)
+	watch.Look(Moment{At: end}, false)
+	watch.Look(Moment{At: end}, true)
+	if n.Outcomes.RecordSilence(n.ctx, end+29_000); n.Outcomes.Silent.Load() != 0 {
+		t.Errorf("got %d silent decisions while clients may retry, want none", n.Outcomes.Silent.Load())
+	}
+	if n.Outcomes.RecordSilence(n.ctx, end+31_000); n.Outcomes.Silent.Load() != 90 {
+		t.Errorf("got %d silent decisions after that, want 90", n.Outcomes.Silent.Load())
+	}
+}

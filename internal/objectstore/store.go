@@ -50,8 +50,8 @@ func Open(location string) (Store, error) {
 		return nil, fmt.Errorf("a store needs a directory or s3://BUCKET/PREFIX")
 	}
 	d := directory{root: location, existed: new(atomic.Bool)}
-	_, err := os.Stat(location)
-	d.existed.Store(err == nil)
+	info, err := os.Stat(location)
+	d.existed.Store(err == nil && info.IsDir())
 	return d, nil
 }
 

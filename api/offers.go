@@ -58,8 +58,9 @@ type OfferResponse struct {
 	OfferFigures
 	Previous OfferFigures `json:"previous"`
 	// With details=true: its part of the report's channels and days.
-	Channels []OfferChannel `json:"channels,omitempty"`
-	Days     []OfferCounts  `json:"days,omitempty"`
+	Channels         []OfferChannel `json:"channels,omitempty"`
+	PreviousChannels []OfferChannel `json:"previousChannels,omitempty"`
+	Days             []OfferCounts  `json:"days,omitempty"`
 }
 
 // OfferReport says what customers answered to each offer, whatever model decided.
@@ -69,7 +70,8 @@ type OfferReport struct {
 	Total    OfferFigures `json:"total"`
 	Previous OfferFigures `json:"previous"`
 	Days     []OfferDay   `json:"days"` // newest first
-	// Channels are the 20 largest, with details=true.
-	Channels []OfferChannel `json:"channels,omitempty"`
+	// Channels are the 20 largest of each period, with details=true.
+	Channels         []OfferChannel `json:"channels,omitempty"`
+	PreviousChannels []OfferChannel `json:"previousChannels,omitempty"`
 	Page[OfferResponse]
 }

@@ -596,7 +596,7 @@ paths:
           schema: {type: string, enum: [best, worst, responses, name], default: best}
         - name: details
           in: query
-          description: also the channels, and the channels and days of each offer. An offer can have the lowest rate of all, and the highest in each channel
+          description: also the channels of both periods, and the channels and days of each offer. An offer can have the lowest rate of all, and the highest in each channel
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Cursor"}
@@ -6812,6 +6812,10 @@ components:
           type: array
           description: "with details=true: its outcomes of the period in the report's channels"
           items: {$ref: "#/components/schemas/OfferChannel"}
+        previousChannels:
+          type: array
+          description: "with details=true: its outcomes of the period before in the report's previousChannels"
+          items: {$ref: "#/components/schemas/OfferChannel"}
         days:
           type: array
           description: "with details=true: its outcomes on each of the report's days, newest first"
@@ -6831,6 +6835,10 @@ components:
         channels:
           type: array
           description: "with details=true: the outcomes of all offers in the 20 largest channels of the period, the largest first"
+          items: {$ref: "#/components/schemas/OfferChannel"}
+        previousChannels:
+          type: array
+          description: "with details=true: the same for the period before"
           items: {$ref: "#/components/schemas/OfferChannel"}
         data:
           type: array

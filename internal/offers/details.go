@@ -12,41 +12,71 @@ import (
 // maxChannels bounds the channels of a report: a channel's id is any text that a client sends.
 const maxChannels = 20
 
-// Detail gives the report its channels, and some of its offers their channels and days. One rate
-// over all channels can put an offer last that is the best in each of them (Simpson's paradox).
+// Detail gives the report its channels in both periods, and some of its offers their channels and days. One rate
+// over all channels can put an offer last that is the best in each of them (Simpson's paradox), and it
+// changes with the mix of channels.
 func (r *Report) Detail(offers []*Offer) {
-	total := map[string]*tally{}
-	own := make(map[string]map[string]*tally, len(offers))
+	now, previous := newChannelTallies(offers), newChannelTallies(offers)
 	days := make(map[string][]tally, len(offers))
 	for _, o := range offers {
-		own[o.OfferID], days[o.OfferID] = map[string]*tally{}, make([]tally, len(r.Days))
+		days[o.OfferID] = make([]tally, len(r.Days))
 	}
 	for _, one := range r.series {
 		if one.offer == "" { // these have no channel either
 			continue
 		}
-		basis := r.bases[one.channel]
-		for _, d := range one.between(r.From, r.To) {
+		basis, previousBasis, own := r.bases[one.channel], r.previousBases[one.channel], days[one.offer]
+		for _, d := range one.between(r.From-decision.Date(len(r.Days)), r.To) {
+			if d.date < r.From {
+				previous.add(one, r.waiting.tally(one, d, previousBasis))
+				continue
+			}
 			t := r.waiting.tally(one, d, basis)
-			tallyAt(total, one.channel).add(t)
-			if channels := own[one.offer]; channels != nil {
-				tallyAt(channels, one.channel).add(t)
-				days[one.offer][r.To-d.date].add(t)
+			now.add(one, t)
+			if own != nil {
+				own[r.To-d.date].add(t)
 			}
 		}
 	}
-	largest := slices.SortedFunc(maps.Keys(total), func(a, b string) int {
-		return cmp.Or(cmp.Compare(total[b].contacts(), total[a].contacts()), cmp.Compare(a, b))
-	})
-	largest = largest[:min(len(largest), maxChannels)]
-	r.Channels = listChannels(largest, total)
+	largest, previousLargest := now.largest(), previous.largest()
+	r.Channels, r.PreviousChannels = listChannels(largest, now.total), listChannels(previousLargest, previous.total)
 	for _, o := range offers {
-		o.Channels = listChannels(largest, own[o.OfferID])
+		o.Channels = listChannels(largest, now.byOffer[o.OfferID])
+		o.PreviousChannels = listChannels(previousLargest, previous.byOffer[o.OfferID])
 		o.Days = make([]api.OfferCounts, len(r.Days))
 		for i, t := range days[o.OfferID] {
 			o.Days[i] = t.counts()
 		}
 	}
+}
+
+// channelTallies has the outcomes of a period by channel: of all offers, and of some by themselves.
+type channelTallies struct {
+	total   map[string]*tally
+	byOffer map[string]map[string]*tally
+}
+
+func newChannelTallies(offers []*Offer) channelTallies {
+	c := channelTallies{total: map[string]*tally{}, byOffer: make(map[string]map[string]*tally, len(offers))}
+	for _, o := range offers {
+		c.byOffer[o.OfferID] = map[string]*tally{}
+	}
+	return c
+}
+
+func (c channelTallies) add(one *series, t tally) {
+	tallyAt(c.total, one.channel).add(t)
+	if channels := c.byOffer[one.offer]; channels != nil {
+		tallyAt(channels, one.channel).add(t)
+	}
+}
+
+// largest returns the ids of the channels with most contacts, the largest first.
+func (c channelTallies) largest() []string {
+	ids := slices.SortedFunc(maps.Keys(c.total), func(a, b string) int {
+		return cmp.Or(cmp.Compare(c.total[b].contacts(), c.total[a].contacts()), cmp.Compare(a, b))
+	})
+	return ids[:min(len(ids), maxChannels)]
 }
 
 // between returns the days from one date to another, both included.

@@ -34,6 +34,10 @@ func TestDetailsAreOfThePeriod(t *testing.T) {
 	if got, want := r.Offers[0].Channels, []api.OfferChannel{{ChannelID: "web", OfferCounts: of(2, 1)}, none}; !slices.Equal(got, want) {
 		t.Errorf("got the offer's channels %v, want %v", got, want)
 	}
+	before := []api.OfferChannel{{ChannelID: "mail", OfferCounts: of(1, 1)}}
+	if got := r.Offers[0].PreviousChannels; !slices.Equal(got, before) || !slices.Equal(r.PreviousChannels, before) {
+		t.Errorf("got the previous channels %v and of the offer %v, want %v", r.PreviousChannels, got, before)
+	}
 	if got, want := r.Offers[0].Days, []api.OfferCounts{of(2, 2), {}, of(1, 0)}; !slices.Equal(got, want) {
 		t.Errorf("got the offer's days %v, want %v", got, want)
 	}

@@ -59,8 +59,9 @@ type Offer struct {
 	Figures
 	Previous Figures `json:"previous"`
 	// Report.Detail sets these.
-	Channels []api.OfferChannel `json:"channels,omitempty"`
-	Days     []api.OfferCounts  `json:"days,omitempty"` // as those of the report
+	Channels         []api.OfferChannel `json:"channels,omitempty"`
+	PreviousChannels []api.OfferChannel `json:"previousChannels,omitempty"`
+	Days             []api.OfferCounts  `json:"days,omitempty"` // as those of the report
 
 	category uint64    // outcomes in CategoryID
 	grouped  []*series // its series with groups
@@ -75,8 +76,9 @@ type Report struct {
 	Previous Figures       `json:"previous"`
 	Days     []Day         `json:"days"` // all of the period, newest first
 	Offers   []*Offer      `json:"-"`    // those with an outcome in one of the periods
-	// Channels are set by Detail.
-	Channels []api.OfferChannel `json:"channels,omitempty"`
+	// Detail sets these.
+	Channels         []api.OfferChannel `json:"channels,omitempty"`
+	PreviousChannels []api.OfferChannel `json:"previousChannels,omitempty"`
 
 	found                []Offer
 	series               []*series        // that the query permits

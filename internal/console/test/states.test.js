@@ -332,13 +332,15 @@ state("an offer whose noes get lost does not stand out", async ({ page, api, say
 
 state("an offer that is better in each channel is first, and values are compared", async ({ page, api, says, click }) => {
   for (const [offerId, channelId, n, rate] of [["good", "web", 900, 10], ["good", "branch", 100, 50], ["poor", "web", 900, 2], ["poor", "branch", 900, 30], ["lucky", "branch", 900, 31]]) {
-    await api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `${offerId}-${channelId}-${i}`, offerId, channelId, outcome: i % 100 < rate ? "accept" : "dismiss" })) });
+    await api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `${offerId}-${channelId}-${i}`, offerId, channelId, outcome: i % 100 < rate ? (i ? "accept" : "convert") : "dismiss" })) });
   }
   await page.reload();
   const text = await says("today", /What works/, /same customers answer again/);
   assert.match(text, /good stands out above the average of its channels[^]*\ngood\s+branch 50\.0\s% of 100\s+web 10\.0\s% of 900[^]*\nlucky\s[^]*\npoor\s/);
   assert.match(text, /an offer with fewer yeses may earn more/);
+  await says("", /“convert” and “accept” count the same/);
   await click("Compare by value");
+  await says("", /not the price of a purchase/);
   await page.getByLabel("Value of a yes to poor").fill("50");
   await says("", /800\.00/, /web 2\.0\s% of 900, earns 100\.00/);
   await page.setViewportSize({ width: 390, height: 800 });

@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, baseline, change, comparable, differ, expected, fellFrom, interval, liftRange, lostNoes, merit, roseFrom, shifted, together, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, baseline, change, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -74,7 +74,7 @@ test("an offer that has stopped working is found, and a steady one is not", (t) 
   const random = generator(9), draw = (responses, rate) => ({ responses, positives: Array.from({ length: responses }, random).filter((x) => x < rate).length });
   const found = (daily, rate, now) => Array.from({ length: 500 }, () => {
     const last = draw(2 * daily, now), rest = draw(5 * daily, rate);
-    return fellFrom({ responses: 7 * daily, positives: last.positives + rest.positives, previous: draw(7 * daily, rate) }, last, together(10));
+    return fall({ responses: 7 * daily, positives: last.positives + rest.positives, previous: draw(7 * daily, rate) }, last, together(10));
   }).filter(Boolean).length;
   const got = { steady: found(10, 0.2, 0.2) + found(100, 0.2, 0.2), half: found(100, 0.2, 0.1), stopped: found(100, 0.2, 0) };
   t.diagnostic(JSON.stringify(got));
@@ -83,8 +83,8 @@ test("an offer that has stopped working is found, and a steady one is not", (t) 
 
 test("an offer that has lost its noes is found, and one whose share has doubled is not", () => {
   const week = (last) => ({ responses: 1000 + last.responses, positives: 100 + last.positives, previous: { responses: 1400, positives: 140 } });
-  const found = (responses, positives) => roseFrom(week({ responses, positives }), { responses, positives }, together(10));
-  assert.deepEqual([found(40, 40)?.positives, found(3, 3), found(4000, 1000)], [240, undefined, undefined]);
+  const found = (responses, positives) => fall(week({ responses, positives }), { responses, positives }, together(10));
+  assert.deepEqual([Math.round(found(40, 40).before.positives), found(3, 3), found(4000, 1000)], [240, undefined, undefined]);
 });
 
 const sum = (all) => ({ responses: all.reduce((n, c) => n + c.responses, 0), positives: all.reduce((n, c) => n + c.positives, 0) });
@@ -131,7 +131,7 @@ test("channels are not compared where the silence has none", () => {
 
 test("impressions whose yeses are still to come are no fall", () => {
   const day = { contacts: 1000, responses: 100, positives: 100 }, today = { contacts: 5000, responses: 40, positives: 40 }, slow = { ...today, awaited: 4400 };
-  const found = (last) => [change([last, day, day], day).days, !!fellFrom({ ...last, contacts: 7000, positives: 240, previous: day }, last, together(4))];
+  const found = (last) => [change([last, day, day], day).days, !!fall({ ...last, contacts: 7000, positives: 240, previous: day }, last, together(4))];
   assert.deepEqual([found(today), found(slow)], [[1, true], [0, false]]);
 });
 
@@ -159,8 +159,8 @@ test("the mix of channels explains a change only where it changed", (t) => {
       return { channelId, responses, positives: yeses(responses, rate * times) };
     });
     const before = draw([1100, 1100, 1100], 1), since = draw(sizes, factor), all = before.map((c, i) => ({ ...c, ...sum([c, since[i]]) }));
-    const found = shifted({ ...sum(all), channels: all }, { ...sum(since), channels: since.filter((c) => c.responses) });
-    return sizes[0] ? found : found?.channelId === "app";
+    const found = shifted({ ...sum(all), channels: all }, { ...sum(since), channels: since.filter((c) => c.responses) }, 3 / 11);
+    return sizes[0] ? found : found?.channelId === "app" && found.lost;
   }).length;
   const silent = named([0, 300, 300], 1), fell = named([300, 300, 300], 0.5);
   t.diagnostic(JSON.stringify({ silent, fell }));
@@ -231,4 +231,93 @@ test("offers that ran on other days are compared fairly", (t) => {
 
 test("an offer without a yes, or without a no, does not differ from itself", () => {
   for (let n = 1; n < 300; n++) assert.deepEqual([interval({ responses: n, positives: 0 })[0], interval({ responses: n, positives: n })[1]], [0, 1]);
+});
+
+/** Makes reports of 14 days. `plan(offer, ago)` has the answers and the rate of each channel. */
+function tenant(random, plan) {
+  const yeses = (n, rate) => { // by the gaps between them
+    let found = -1;
+    for (let i = 0; i <= n; found++) i += rate ? 1 + Math.floor(Math.log(1 - random()) / Math.log(1 - rate)) : Infinity;
+    return found;
+  };
+  const ids = ["A", "B", "C"], rows = ids.flatMap((offerId) => Array.from({ length: 14 }, (_, ago) =>
+    Object.entries(plan(offerId, ago)).map(([channelId, [responses, rate]]) => ({ offerId, ago, channelId, responses, positives: yeses(responses, rate) }))).flat());
+  const channelsOf = (all) => [...new Set(all.map((r) => r.channelId))].map((channelId) => ({ channelId, ...sum(all.filter((r) => r.channelId === channelId)) }));
+  return (k) => {
+    const of = (all) => {
+      const now = all.filter((r) => r.ago < k), was = all.filter((r) => r.ago >= k && r.ago < 2 * k);
+      return { ...sum(now), previous: sum(was), channels: channelsOf(now), previousChannels: channelsOf(was), days: Array.from({ length: k }, (_, ago) => sum(now.filter((r) => r.ago === ago))) };
+    };
+    return { ...of(rows), total: sum(rows.filter((r) => r.ago < k)), data: ids.map((offerId) => ({ offerId, ...of(rows.filter((r) => r.offerId === offerId)) })), pagination: { total: 3, hasMore: false } };
+  };
+}
+
+// The figures in docs/console.md are those of WEEKS=200.
+test("a change of the mix of channels is no loss of answers, and no offer wins because a better one is in doubt", (t) => {
+  const runs = Number(process.env.WEEKS ?? 10), random = generator(13);
+  /** The percentages of weeks in which A or another offer is named, an offer is left out of the average, has fallen, has lost noes or has moved. */
+  const weeks = (plan) => {
+    const got = { A: 0, other: 0, without: 0, fell: 0, noes: 0, moved: 0 }, z = together(3);
+    for (let run = 0; run < runs; run++) {
+      const report = tenant(random, plan), all = report(7), last = report(2), turn = change(all.days, all.previous).days;
+      const winner = leader(all, last, turn ? report(turn) : undefined).winner?.offerId;
+      got.A += winner === "A";
+      got.other += !!winner && winner !== "A";
+      got.without += baseline(all).without.length > 0;
+      got.fell += falls(all, last).length > 0 || !!fall(totalOf(all), totalOf(last), together(1));
+      got.noes += all.data.some((o) => lostNoes(o, o.days, z));
+      got.moved += all.data.some((o) => moved(o, z));
+    }
+    return Object.fromEntries(Object.entries(got).map(([name, n]) => [name, (100 * n) / runs]));
+  };
+  /** A is the best in app and mail. `edit` changes its channels of a day. */
+  const shop = (edit, merits = { A: 1.7, B: 1.2, C: 0.6 }, size = 1) => (id, ago) => {
+    const usual = { app: [120 * size, 0.16 * merits[id]], mail: [30 * size, 0.02 * merits[id]] };
+    return { ...usual, ...(id === "A" && edit(ago, usual)) };
+  };
+  const mailed = (day, n) => (ago, { mail }) => ago === day && { mail: [n, mail[1]] };
+  const noYeses = (days) => (ago, { app, mail }) => ago < days && { app: [app[0], 0], mail: [mail[0], 0] };
+  const harmless = {
+    control: weeks(shop(() => {})),
+    mailing: weeks(shop(mailed(3, 7000))),
+    mailingYesterday: weeks(shop(mailed(1, 3000))),
+    mailingLastWeek: weeks(shop(mailed(9, 7000))),
+    mailedDaily: weeks(shop((_, { mail }) => ({ mail: [10000, mail[1]] }), { A: 1.7, B: 1.5, C: 0.6 }, 3)),
+    newChannel: weeks(shop((ago) => ago < 2 && { sms: [3000, 0.01] })),
+    goodChannel: weeks(shop((ago) => ago % 7 === 3 && { branch: [ago < 7 ? 1500 : 40, 0.8] })),
+  };
+  const losses = {
+    yeses: weeks(shop(noYeses(2))),
+    yesesOfTheWeek: weeks(shop(noYeses(7), undefined, 3)),
+    yesesWithMailing: weeks(shop((ago, usual) => ({ ...mailed(1, 3000)(ago, usual), ...(ago < 2 && { app: [120, 0] }) }))),
+    noes: weeks(shop((ago) => ago < 2 && { app: [33, 1], mail: [1, 1] })),
+    earlierNoes: weeks(shop((ago) => [3, 4].includes(ago) && { app: [33, 1], mail: [1, 1] })),
+  };
+  const overtaken = weeks((id, ago) => ({ web: [300, { A: ago > 2 ? 0.24 : 0.12, B: 0.15, C: 0.12 }[id]] }));
+  const onlyYeses = weeks((id) => ({ web: [300, 0.08], ...(id === "A" && { branch: [20, 1] }) }));
+  const mostYeses = weeks(shop((ago, { app, mail }) => ago < 2 && { app: [app[0], app[1] / 4], mail: [mail[0], mail[1] / 4] }));
+  for (const [name, got] of Object.entries({ ...harmless, ...losses, overtaken, onlyYeses, mostYeses })) {
+    t.diagnostic(`${name} ${JSON.stringify(got)}`);
+    assert.ok(got.other <= 5, name);
+  }
+  for (const [name, got] of Object.entries(harmless)) assert.ok(got.without + got.fell + got.noes <= 1 && got.moved <= 30, name);
+  for (const name of ["control", "mailing", "mailingYesterday", "mailingLastWeek"]) assert.ok(harmless[name].A >= 80, name);
+  for (const name of ["yeses", "yesesWithMailing", "noes"]) assert.ok(losses[name].fell >= 90, name);
+  assert.ok(mostYeses.fell >= 30 && losses.yesesOfTheWeek.without >= 95 && losses.earlierNoes.noes >= 95 && overtaken.A <= 10 && onlyYeses.A <= 5);
+});
+
+test("a channel that has grown is named, and not one that has as many answers as before", () => {
+  const report = tenant(generator(14), (_, ago) => ({ mail: [120, 0.05], ...(ago < 3 && { app: [120, 0.25] }) }));
+  assert.deepEqual(shifted(totalOf(report(14)), totalOf(report(3)), 3 / 11), { channelId: "app", before: 0, since: 0.5, lost: false });
+});
+
+test("where the yeses have no channel, a loss is found only if the mix of channels is the same", () => {
+  const of = (web, mail, positives) => ({ contacts: web + mail, responses: positives, positives, channels: [["web", web], ["mail", mail]].map(([channelId, contacts]) => ({ channelId, contacts, responses: 0, positives: 0 })).concat({ channelId: "", responses: positives, positives }) });
+  const found = (mail, yeses) => !!fall({ ...of(7000, 500 + mail, 500 + yeses), previous: of(0, 0, 0) }, of(2000, mail, yeses), together(3));
+  assert.deepEqual([found(200, 200), found(200, 10), found(20000, 300)], [false, true, false]);
+});
+
+test("days without an answer are reported, but no weekend", () => {
+  const quiet = (answers) => quietDays([...answers].map((n) => ({ responses: 10 * n, positives: 0 })));
+  assert.deepEqual(["00011111111111", "00111111111111", "00011111001111", "00000000011111", "00000000000000"].map(quiet), [3, 0, 0, 9, 0]);
 });

@@ -158,7 +158,7 @@ function Groups({ results }: { results: any }) {
 }
 
 function Combinations({ of: o, variants: all, numeric, best }: { of: any; variants: any[]; numeric: boolean; best?: any }) {
-  const variants = [...all].sort((a, b) => b.exposures - a.exposures).slice(0, 100), show = numeric ? amount : pct;
+  const variants = [...all].sort((a, b) => Number(b === best) - Number(a === best) || b.exposures - a.exposures).slice(0, 100), show = numeric ? amount : pct;
   const max = niceMax(Math.max(...variants.map((v) => v.expected_reward_hi ?? 0), 0.01));
   const trained = !!o.summary, serves = o.status !== "archived" && o.model_status !== "archived";
   // Weights are what the model gives out. The others are held out, and get the baseline.

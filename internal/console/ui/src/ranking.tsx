@@ -98,6 +98,7 @@ export function One({ model, offers, fields = [], real, past, round, as, tell }:
         })}</tbody>
       </table><p class="narrow"><Legend /></p></Scroll>}
       {!past && <p class="said" role="status">{said}</p>}
+      {real && ranking && !!channelId && model.modelType === "contextual_bandit" && <p class="why">A contextual bandit does not use the channel of a request. It does if your application also sends it as an attribute of the customer.</p>}
       {real && ranking && <Limits ranking={ranking} valued={valued} />}
       {real && <form class="customer" onSubmit={(e) => e.preventDefault()}>{offers.map((o, i) => (
         <label>Value of {o.name ?? o.id}<input type="number" step="any" min="0" value={values[i]} onInput={(e) => setValues(values.with(i, e.currentTarget.value))} /></label>

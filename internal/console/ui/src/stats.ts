@@ -81,39 +81,112 @@ const zClear = 3.5;
 
 /** On how many of the last days, which come newest first, the share was another than before: the
  *  clearest change of all; 0 for none. Somebody looks every day, so it has to be very clear. */
-export function change(days: Count[], earlier: Count): { days: number; before: Count; since: Count } {
-  let found = { days: 0, before: earlier, since: earlier }, clearest = zClear;
+export function change(days: Count[], previous: Count): { days: number; before: Count; since: Count } {
+  let found = { days: 0, before: previous, since: previous }, clearest = zClear;
   for (let k = 1; k < days.length; k++) {
-    const since = add(days.slice(0, k)), before = add([...days.slice(k), earlier]), n = contacts(since), m = contacts(before), all = share(add([since, before]));
+    const since = add(days.slice(0, k)), before = add([...days.slice(k), previous]), n = contacts(since), m = contacts(before), all = share(add([since, before]));
     const z = Math.abs(share(since) - share(before)) / Math.sqrt(all * (1 - all) * (1 / n + 1 / m));
     if (z > clearest && differ(since, before)) [found, clearest] = [{ days: k, before, since }, z];
   }
   return found;
 }
 
-/** What an offer had before its last days, if its share has since surely fallen to less than half.
- *  `week` includes these days. Less would not do: today's yeses may come in a batch at night. */
-export function fellFrom(week: Count & { previous: Count }, last: Count, z: number): Count | undefined {
-  const before = { ...minus(add([week, week.previous]), [last]), designEffect: week.designEffect };
-  return contacts(before) > 0 && interval(last, z)[1] < interval(before, z)[0] / 2 ? before : undefined;
+export interface Channel extends Count { channelId: string }
+export interface ByChannel extends Count { channels?: Channel[] }
+/** The answers of a period, and of the one before. */
+export interface Periods extends ByChannel { previous: Count; previousChannels?: Channel[] }
+
+export const earlier = (of: Omit<Periods, keyof Count>): ByChannel => ({ ...of.previous, channels: of.previousChannels });
+
+const within = (of: ByChannel, id: string): Channel[] => of.channels?.filter((c) => c.channelId === id) ?? [];
+
+/** The sum of some counts without others, also channel by channel. */
+export function combined(all: ByChannel[], without: ByChannel[] = []): ByChannel {
+  const channels = new Map<string, Channel & { awaited: number }>();
+  [...all, ...without].forEach((of, i) => of.channels?.forEach((c) => {
+    const sign = i < all.length ? 1 : -1, sum = channels.get(c.channelId) ?? { channelId: c.channelId, responses: 0, positives: 0, awaited: 0 };
+    sum.responses += sign * reached(c);
+    sum.positives += sign * c.positives;
+    sum.awaited += sign * (c.awaited ?? 0);
+    channels.set(c.channelId, sum);
+  }));
+  return { ...minus(add(all), without), designEffect: all[0].designEffect, channels: [...channels.values()].filter(reached) };
 }
 
 const noes = (c: Count): Count => ({ ...c, positives: contacts(c) - c.positives });
 
-/** The same for its share of noes. Where noes or impressions get lost, the yeses that remain look like a success. */
-export function roseFrom(week: Count & { previous: Count }, last: Count, z: number): Count | undefined {
-  const before = fellFrom({ ...noes(week), previous: noes(week.previous) }, noes(last), z);
-  return before && noes(before);
+/** Whether outcomes seem to be in the wrong channel. A channel has a real part of the yeses and no no: its noes or
+ *  impressions are recorded under another, so no channel's share is true. Or a real part of the contacts has no
+ *  channel and no yes, unless each channel has its own impressions. */
+function misplaced(channels: Channel[]): boolean {
+  const all = add(channels), lacksNoes = (c: Channel) => c.positives === reached(c) && c.positives > all.positives / 20;
+  const lacksYeses = (c: Channel) => !c.channelId && !c.positives && contacts(c) > contacts(all) / 20;
+  const byAnswers = channels.some((c) => c.channelId && c.responses > (c.impressions ?? 0));
+  return channels.some((c) => lacksNoes(c) || (byAnswers && lacksYeses(c)));
+}
+
+/** Whether offers are compared within channels. */
+export const comparable = (channels: Channel[]): boolean => channels.length > 1 && !misplaced(channels);
+
+/** Whether three quarters of the noes of two counts are divided equally between the channels. True if one has no noes. */
+function sameMix(a: ByChannel, b: ByChannel): boolean {
+  const noesOf = (channels: Channel[] = []) => noes(add(channels)).positives, n = noesOf(a.channels), m = noesOf(b.channels);
+  return n <= 0 || m <= 0 || a.channels!.reduce((sum, c) => sum + Math.min(noesOf([c]) / n, noesOf(within(b, c.channelId)) / m), 0) >= 0.75;
+}
+
+/** Two counts as they would be with the same mix of channels; nothing where the data cannot say. A mailing changes the
+ *  share of all channels together, though no customer has changed. Only channels that both have count, and those that are
+ *  not listed count as one. The weights are those of W. G. Cochran, Biometrics 10, 1954. */
+export function alike(a: ByChannel, b: ByChannel): [Count, Count] | undefined {
+  if (!contacts(a) || !contacts(b)) return undefined;
+  const channels = combined([a, b]).channels!;
+  if (channels.length > 1 && misplaced(channels)) return sameMix(a, b) ? [a, b] : undefined;
+  const pairs = [...channels.map((c) => [a, b].map((of) => add(within(of, c.channelId)))), [a, b].map((of) => minus(of, of.channels ?? []))].filter((pair) => pair.every(contacts));
+  if (!pairs.length) return undefined;
+  const weights = pairs.map(([x, y]) => 1 / (1 / contacts(x) + 1 / contacts(y))), whole = weights.reduce((sum, w) => sum + w);
+  const mean = (f: (pair: Count[], weight: number) => number) => pairs.reduce((sum, pair, i) => sum + (weights[i] / whole) * f(pair, weights[i] / whole), 0);
+  const variance = (p: number) => Math.max(p * (1 - p), 1e-9), ofAll = variance(mean((pair) => share(add(pair))));
+  return [a, b].map((of, i) => {
+    // So many contacts of one channel would give a share that is as exact.
+    const n = Math.min(ofAll / mean((pair, w) => (w * variance(share(add(pair)))) / contacts(pair[i])), contacts(of)), awaited = n * mean((pair) => (pair[i].awaited ?? 0) / contacts(pair[i]));
+    return { responses: n + awaited, awaited, positives: n * mean((pair) => share(pair[i])), designEffect: of.designEffect };
+  }) as [Count, Count];
+}
+
+/** An offer's answers and those of the period before, for the same channels, if they differ by more than chance explains. */
+export function moved(of: Periods, z = z95): [Count, Count] | undefined {
+  const pair = alike(of, earlier(of));
+  return pair && differ(...pair, z) ? pair : undefined;
+}
+
+/** Whether a share is surely less than half of another. */
+const halved = (now: Count, before: Count, z: number): boolean => contacts(before) > 0 && interval(now, z)[1] < interval(before, z)[0] / 2;
+
+export interface Fall { since: Count; before: Count; ofNoes: boolean }
+
+/** The last days and the time before them, for the same channels, if the share of yeses has surely fallen to less than half.
+ *  Less would not do: today's yeses may come in a batch at night. The same for the share of noes: where noes or
+ *  impressions get lost, the yeses that remain look like a success. `week` includes the last days. */
+export function fall(week: Periods, last: ByChannel, z: number): Fall | undefined {
+  const pair = alike(last, combined([week, earlier(week)], [last]));
+  if (!pair) return undefined;
+  const [since, before] = pair, ofNoes = halved(noes(since), noes(before), z);
+  return ofNoes || halved(since, before, z) ? { since, before, ofNoes } : undefined;
 }
 
 /** The run of days, which come newest first, on which an offer most surely had less than half of its share of
- *  noes on the other days and in the week before. The loss may have ended: its yeses are still in the week's share. */
-export function lostNoes(week: Count & { previous: Count }, days: Count[], z: number): { newest: number; oldest: number; during: Count } | undefined {
+ *  noes on the other days and in the week before. The loss may have ended: its yeses are still in the week's share.
+ *  Days have no channels. So it must also be less than half of that of each channel that could have most of their answers. */
+export function lostNoes(week: Periods, days: Count[], z: number): { newest: number; oldest: number; during: Count } | undefined {
+  const both = add([week, week.previous]), channels = week.channels?.[1] ? week.channels : [];
+  const usual = (c: Channel) => share(noes(within(earlier(week), c.channelId).find((was) => contacts(was) >= 30) ?? c));
+  const explained = (during: Count, upper: number) => channels.some((c) => 2 * contacts(c) >= contacts(during) && usual(c) > 0 && upper >= usual(c) / 2);
   let found, least = 1;
   for (let newest = 0; newest < days.length; newest++) {
     for (let oldest = newest; oldest < days.length; oldest++) {
       const during = { ...add(days.slice(newest, oldest + 1)), designEffect: week.designEffect }, upper = interval(noes(during), z)[1];
-      if (contacts(days[newest]) && upper < least && roseFrom(week, during, z)) [found, least] = [{ newest, oldest, during }, upper];
+      const others = { ...minus(both, [during]), designEffect: week.designEffect };
+      if (contacts(days[newest]) && upper < least && halved(noes(during), noes(others), z) && !explained(during, upper)) [found, least] = [{ newest, oldest, during }, upper];
     }
   }
   return found;
@@ -121,27 +194,23 @@ export function lostNoes(week: Count & { previous: Count }, days: Count[], z: nu
 
 /** Whether it is no chance that an offer has none of the last days' answers: its share of the week's would be
  *  ten of them or more. Chance gives none of ten once in 22 000 times. */
-export const missed = (offer: Count, week: Count, last: Count): boolean => offer.responses * last.responses >= 10 * Math.max(week.responses, 1);
+const missed = (offer: Count, week: Count, last: Count): boolean => offer.responses * last.responses >= 10 * Math.max(week.responses, 1);
 
-/** Whether answers to an offer seem to get lost: it has no noes, or its share is surely less than half
- *  or more than twice of what it was. */
-function suspect(o: Count & { previous: Count }, z: number): boolean {
-  if (contacts(o) >= 30 && o.positives === reached(o)) return true;
-  const [lower, upper] = interval(o, z), [least, most] = interval(o.previous, z);
-  return upper < least / 2 || lower > most * 2;
+export const leastQuietDays = 3;
+
+/** On how many of the last 14 days, today included, no answer came; 0 if that is usual. The same days of the week
+ *  before must have had ten answers, so a weekend is no fault. */
+export function quietDays(days: Count[]): number {
+  const quiet = days.findIndex((d) => d.responses);
+  return quiet >= leastQuietDays && days.slice(8, 7 + quiet).reduce((n, d) => n + d.responses, 0) >= 10 ? quiet : 0;
 }
 
-export interface Channel extends Count { channelId: string }
-type ByChannel = Count & { channels?: Channel[] };
-
-/** Whether offers are compared within channels. Not where a channel has a real part of the yeses and no no:
- *  its noes or impressions are recorded under another, so no channel's share is true. Nor where a real part of the
- *  contacts has no channel and no yes, unless each channel has its own impressions. */
-export function comparable(channels: Channel[]): boolean {
-  const all = add(channels), lacksNoes = (c: Channel) => c.positives === reached(c) && c.positives > all.positives / 20;
-  const lacksYeses = (c: Channel) => !c.channelId && !c.positives && contacts(c) > contacts(all) / 20;
-  const byAnswers = channels.some((c) => c.channelId && c.responses > (c.impressions ?? 0));
-  return channels.length > 1 && !channels.some((c) => lacksNoes(c) || (byAnswers && lacksYeses(c)));
+/** Whether answers to an offer seem to get lost: it has no noes, or in the same channels its share is surely less than half
+ *  or more than twice of what it was. */
+function suspect(o: Periods, z: number): boolean {
+  if (contacts(o) >= 30 && o.positives === reached(o)) return true;
+  const pair = alike(o, earlier(o));
+  return !!pair && (halved(pair[0], pair[1], z) || halved(pair[1], pair[0], z));
 }
 
 /** The share of yes that the average offer would get, if it were shown in the channels of this one (indirect
@@ -155,16 +224,19 @@ export function expected(offer: ByChannel, channels: Channel[], mean: number): n
   return contacts(offer) ? yeses / contacts(offer) : mean;
 }
 
-/** The channel that lost the largest part of the answers, if the mix of channels explains more than half of a change of the
- *  share. `all` includes the days `since`. When a good channel goes silent, every offer seems to fall. */
-export function shifted(all: ByChannel, since: ByChannel): { channelId: string; before: number; since?: number } | undefined {
-  const lately = (c: Channel) => since.channels?.filter((o) => o.channelId === c.channelId) ?? [];
-  const before = minus(all, [since]), channels = (all.channels ?? []).map((c) => ({ ...minus(c, lately(c)), channelId: c.channelId }));
-  const was = share(before), explained = (expected(since, channels, was) - was) / (share(since) - was);
+/** The channel behind a change of the share, if the mix of channels explains more than half of it: the one that lost the
+ *  largest part of the answers or, if that one still has half of its own, the one that gained most. When a good channel goes
+ *  silent, every offer seems to fall. `all` includes the days `since`, which are `length` times as many as the others. */
+export function shifted(all: ByChannel, since: ByChannel, length: number): { channelId: string; before: number; since: number; lost: boolean } | undefined {
+  const before = combined([all], [since]), was = share(before);
+  // Of a new channel only its own share is known.
+  const channels = (all.channels ?? []).map((c) => within(before, c.channelId).find(contacts) ?? c);
+  const explained = (expected(since, channels, was) - was) / (share(since) - was);
   if (!comparable(channels.filter(contacts)) || !(explained > 0.5)) return undefined;
-  const parts = channels.map((c) => ({ channelId: c.channelId, before: contacts(c) / contacts(before), since: lately(c).map((o) => contacts(o) / contacts(since))[0] }));
-  const lost = (p: { before: number; since?: number }) => p.before - (p.since ?? 0);
-  return parts.reduce((a, b) => (lost(b) > lost(a) ? b : a));
+  const part = (of: ByChannel, c: Channel) => contacts(add(within(of, c.channelId))) / contacts(of);
+  const parts = channels.map((c) => ({ channelId: c.channelId, before: part(before, c), since: part(since, c) })).sort((a, b) => a.since - a.before - (b.since - b.before));
+  const lost = parts[0].since * contacts(since) < (length * parts[0].before * contacts(before)) / 2;
+  return { ...parts[lost ? 0 : parts.length - 1], lost };
 }
 
 /** An offer's yeses over those that are expected of it. Ten more on both sides keep a lucky few from leading,
@@ -174,9 +246,13 @@ export function merit(offer: Count, expectedShare: number): number {
   return (offer.positives + prior) / (expectedShare * contacts(offer) + prior);
 }
 
-export interface Offer extends Count { previous: Count; channels?: Channel[]; days?: Count[] }
+export interface Offer extends Periods { offerId: string; days?: Count[] }
 /** The answers of a week. Days come newest first; `data` has the first hundred offers. */
-export interface Week<T extends Offer> { total: Count; previous: Count; days: Count[]; channels?: Channel[]; data: T[]; pagination: { hasMore: boolean } }
+export interface Week<T extends Offer> { total: Count; previous: Count; days: Count[]; channels?: Channel[]; previousChannels?: Channel[]; data: T[]; pagination: { total: number; hasMore: boolean } }
+
+/** The answers to all offers of a report but some. */
+export const totalOf = (all: Week<Offer>, without: Offer[] = []): Periods =>
+  ({ ...combined([{ ...all.total, channels: all.channels }], all.data.filter((o) => without.some((w) => w.offerId === o.offerId))), previous: all.previous, previousChannels: all.previousChannels });
 
 /** For how many days a new offer has run, today included; 0 for another one. It is new if it had next to no contacts
  *  before these days, and its part of both weeks would have been ten or more. So in a first week, not all are new. */
@@ -222,7 +298,63 @@ export function baseline<T extends Offer>(all: Week<T>) {
   };
   // Days alone would mislead too: a yes without a known impression counts on its own day, which may be a later one. So the nearer one holds.
   const of = (o: Offer): number => [...both(o), share(o) || 0].sort((a, b) => a - b)[1];
+  /** An offer's merit. Where it has nearly all contacts of a channel, as after a mailing, it is that channel's average.
+   *  That says nothing of it, so a channel counts by the part that other offers have of it. */
+  const weighed = (o: Offer): number => {
+    const { total, channels } = pools[age(o, all)], own = o.channels ?? [];
+    const others = own.map((c) => Math.max(1 - contacts(c) / contacts(add(within({ ...total, channels }, c.channelId))), 0) || 0), most = Math.max(...others, 0);
+    if (!byChannel || !most || without.includes(o as T) || of(o) === share(o)) return merit(o, of(o));
+    const times = (c: Channel, k: number): Channel => ({ channelId: c.channelId, responses: k * contacts(c), positives: k * c.positives });
+    const parts = own.map((c, i) => times(c, others[i] / most)), counted = { ...add([...parts, minus(o, own)]), channels: parts, designEffect: o.designEffect };
+    return merit(counted, (expected(counted, channels, share(total)) * of(o)) / both(o)[0] || 0);
+  };
   /** Of the offers between the two, those that do better on their days lead. */
-  const rank = (o: Offer): number => merit(o, of(o)) + merit(o, both(o)[1]) / 1000;
+  const rank = (o: Offer): number => weighed(o) + merit(o, both(o)[1]) / 1000;
   return { mean, without, byChannel, of, rank };
+}
+
+/** The offers of a week whose yeses or noes have stopped in the `last` days. The share of a week hides that for days. */
+export function falls<T extends Offer>(all: Week<T>, last: Week<Offer>): (Fall & { offer: T; answers: number })[] {
+  return all.data.flatMap((offer) => {
+    const since = last.data.find((o) => o.offerId === offer.offerId), found = since && fall(offer, since, together(all.pagination.total));
+    return found ? [{ ...found, offer, answers: reached(since) }] : [];
+  });
+}
+
+/** Whether an offer has no answer in the `last` days, while the others had theirs. The share of the week is old then. */
+export function silent(offer: Offer, all: Week<Offer>, last: Week<Offer>): boolean {
+  if (last.pagination.hasMore && last.data.at(-1)!.responses) return false; // not all with answers are listed
+  return !slow(offer) && missed(offer, all.total, last.total) && !last.data.some((o) => o.offerId === offer.offerId && o.responses);
+}
+
+/** The channels without a no that alone lift an offer above the average. Where most yeses are in such channels, they belong
+ *  to the contacts of the others, and no offer is lifted. */
+export function lifted(offer: Offer, all: Week<Offer>): Channel[] {
+  const loose = (all.channels ?? []).filter((c) => c.positives >= 10 && c.positives === reached(c)), rest = minus(all.total, loose);
+  const own = loose.flatMap((c) => within(offer, c.channelId)), z = together(all.pagination.total);
+  if (!own.length || comparable(all.channels!) || 2 * rest.positives < all.total.positives || interval(offer, z)[0] <= share(all.total)) return [];
+  return interval({ ...minus(offer, own), designEffect: offer.designEffect }, z)[0] > share(rest) ? [] : own;
+}
+
+/** Whether an offer has fallen in the days of a report, and is not surely above the average in them. */
+function overtaken(offer: Offer, turn: Week<Offer>): boolean {
+  const now = turn.data.find((o) => o.offerId === offer.offerId), z = together(turn.pagination.total), pair = now && moved(now, z);
+  return !!pair && share(pair[0]) < share(pair[1]) && interval(now, z)[0] <= expected(now, comparable(turn.channels ?? []) ? turn.channels! : [], share(turn.total));
+}
+
+/** The `winner` is the first offer that is surely above the average and whose figures are not in doubt. There is none if a `rival`
+ *  may be better: else an offer would win because a better one was left out. `last` is the report since yesterday, `turn` that
+ *  since the share has changed. */
+export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: Week<Offer>): { winner?: T; rival?: T } {
+  const base = baseline(all), z = together(all.pagination.total), fallen = falls(all, last);
+  const ranks = new Map(all.data.map((o) => [o, base.rank(o)])), ranked = all.data.filter(contacts).sort((a, b) => ranks.get(b)! - ranks.get(a)!);
+  const doubted = (o: T) => base.without.includes(o) || silent(o, all, last) || fallen.some((f) => f.offer === o) || !!lostNoes(o, o.days ?? [], z) || lifted(o, all).length > 0 || (!!turn && overtaken(o, turn));
+  const winner = all.pagination.total > 1 && ranked.find((o) => interval(o, z)[0] > base.of(o) && !doubted(o));
+  if (!winner) return {};
+  const beats = (of: ByChannel) => { const pair = alike(of, winner); return pair ? share(pair[0]) >= share(pair[1]) : contacts(of) > 0; };
+  const ahead = (o: T) => ranks.get(o)! > ranks.get(winner)!;
+  // Lost yeses put an offer behind, so what it had before counts too. One that is ahead with fewer yeses may have been lucky.
+  const before = (o: T) => [earlier(o), combined([o], last.data.filter((l) => l.offerId === o.offerId))];
+  const rival = ranked.find((o) => o !== winner && (doubted(o) ? ahead(o) || [o, ...before(o)].some(beats) : ahead(o) && o.positives >= winner.positives));
+  return rival ? { rival } : { winner };
 }

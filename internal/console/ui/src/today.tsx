@@ -1,59 +1,63 @@
 // What works, and what needs somebody?
 import { h, Fragment } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { due, grouped, said, snoozed, Snooze, told } from "./alerts";
 import { base, useGet, useGets } from "./api";
 import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { add, age, baseline, change, contacts, differ, fellFrom, interval, lostNoes, minus, missed, reached, roseFrom, share, shifted, slow, together, withoutNew, type Channel, type Count } from "./stats";
+import { age, alike, baseline, change, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastQuietDays, lifted, lostNoes, moved, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, resultsOf, resultsOfOptimization, type Conclusion } from "./verdict";
 
 interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number; doubts?: Doubts }
 interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
-interface Offer extends Figures { offerId: string; name: string; categoryId: string; previous: Figures; channels?: Channel[]; days?: Count[] }
+interface Offer extends Figures { offerId: string; name: string; categoryId: string; previous: Figures; channels?: Channel[]; previousChannels?: Channel[]; days?: Count[] }
 interface Offers {
   total: Figures; previous: Figures; days: (Figures & { date: string })[]; // newest first
-  channels?: Channel[];
+  channels?: Channel[]; previousChannels?: Channel[];
   data: Offer[]; pagination: { total: number; hasMore: boolean; cursor: string | null };
 }
 /** What the first page begins with. */
-export const week = "v1/offers?days=7&limit=100&details=true", sinceYesterday = "v1/offers?days=2&limit=100&order=responses";
+export const week = "v1/offers?days=7&limit=100&details=true", sinceYesterday = "v1/offers?days=2&limit=100&order=responses&details=true";
 
-interface Fall { offer: Offer; before: Count; since: Count; ofNoes: boolean }
+type Fall = ReturnType<typeof fallsOf<Offer>>[number];
 
 const same = (a: Offer, b: Offer): boolean => a.offerId === b.offerId && a.categoryId === b.categoryId;
 
-/** The offers whose yeses or noes have stopped. The share of a week hides that for days. */
 function useFalls(): Fall[] {
   const all = useGet<Offers>(week).data, last = useGet<Offers>(sinceYesterday).data;
-  if (!all || !last) return [];
-  return all.data.flatMap((offer) => {
-    const since = last.data.find((o) => same(o, offer)), z = together(all.pagination.total);
-    const before = since && (fellFrom(offer, since, z) ?? roseFrom(offer, since, z));
-    return since && before ? [{ offer, before, since, ofNoes: share(since) > share(before) }] : [];
-  });
+  return useMemo(() => (all && last ? fallsOf(all, last) : []), [all, last]);
 }
 
-/** The offers without an answer since yesterday, while the others had theirs. The share of the week is old then. */
 function useSilent(): (offer: Offer) => boolean {
   const all = useGet<Offers>(week).data, last = useGet<Offers>(sinceYesterday).data;
-  if (!all || !last || (last.pagination.hasMore && last.data.at(-1)!.responses)) return () => false; // not all with answers are listed
-  return (offer) => !slow(offer) && missed(offer, all.total, last.total) && !last.data.some((o) => same(o, offer) && o.responses);
+  return (offer) => !!all && !!last && isSilent(offer, all, last);
+}
+
+/** The days since the share has changed, and their report. New offers are left out of the share. */
+function useTurn(all?: Offers) {
+  const turn = all && change(withoutNew(all).days, all.previous);
+  return { turn, offers: useGet<Offers>(turn?.days ? `v1/offers?days=${turn.days}&limit=100&order=responses&details=true` : null).data };
+}
+
+/** The offer that stands out; nothing until all reports are there that could put it in doubt. */
+function useLeader() {
+  const all = useGet<Offers>(week).data, last = useGet<Offers>(sinceYesterday).data, { turn, offers } = useTurn(all);
+  return useMemo(() => (all && last && (offers || !turn!.days) ? leader(all, last, offers) : undefined), [all, last, offers]);
 }
 
 export function Today() {
   const offers = useGet<Offers>(week);
-  const o = offers.data, falls = useFalls(), silent = useSilent(), winner = o && best(o, falls, silent);
+  const o = offers.data, winner = useLeader()?.winner;
   const [drawn, setDrawn] = useState(false); // the answer comes first, a long table after it
   useEffect(() => { if (o) setDrawn(true); }, [!!o]);
   if (o && !o.total.responses && !o.previous.responses && !o.total.impressions) return <Empty />;
   return (
     <div>
       {offers.error && !o ? <Answer>What works, and what needs you</Answer> : !o ? <Waiting rows={2} /> : (
-        <Answer sub={<Compared {...o} />}>{o.total.responses ? `${pct(o.total.rate)} of ${counted(o.total)} ${reached(o.total) === 1 ? "was" : "were"} a yes${winner ? `, and ${winner.name} stands out` : ""}` : "Nobody has answered for 7 days"}</Answer>
+        <Answer sub={<span><WhatIsAYes /><Compared {...o} /></span>}>{o.total.responses ? `${pct(o.total.rate)} of ${counted(o.total)} ${reached(o.total) === 1 ? "was" : "were"} a yes${winner ? `, and ${winner.name} stands out` : ""}` : "Nobody has answered for 7 days"}</Answer>
       )}
       <div class="halves">
         <Needs />
@@ -65,6 +69,22 @@ export function Today() {
     </div>
   );
 }
+
+/** The types of positive outcomes that came in the last two weeks, if there are several. The report does not tell them apart,
+ *  so the history is asked for the newest of each. It looks at its last 20 000 outcomes. */
+function useYeses(): string[] {
+  const types: string[] = (useGet<any[]>("+v1/outcome-types").data ?? []).filter((t) => t.classification === "positive").map((t) => t.key).slice(0, 20);
+  const newest = useGets(types.map((type) => `~v1/interaction-history?limit=1&type=${encodeURIComponent(type)}`));
+  const used = types.filter((_, i) => newest[i].data?.data.some((o: any) => days(o.timestamp) < 14));
+  return used.length > 1 ? used.map((type) => `“${type}”`) : [];
+}
+
+function WhatIsAYes() {
+  const yeses = useYeses();
+  return yeses.length ? <span class="ink">Here {list(yeses)} count the same: whichever comes first is the yes. An offer may lead with one of them alone.<br /></span> : null;
+}
+
+const channelName = (c: { channelId: string }): string => c.channelId || "“no channel”";
 
 function counted(f: Figures): string {
   const n = reached(f);
@@ -91,36 +111,36 @@ function ordered(offers: Offer[], order: string, base: Baseline): Offer[] {
 /** The days of the week on which an offer seems to have lost its noes. */
 const loss = (o: Offer, all: Offers) => lostNoes(o, o.days ?? [], together(all.pagination.total));
 
-function best(all: Offers, falls: Fall[], silent: (o: Offer) => boolean): Offer | undefined {
-  const base = baseline(all);
-  return ordered(all.data, "best", base).find((o) => tone(o, all, base.of(o)) === "more" && !base.without.includes(o) && !silent(o) && !falls.some((f) => same(f.offer, o)) && !loss(o, all));
-}
-
 /** Whether the share is another than it was, since when, and because of which channel or offers. New offers are left out. */
 function Compared(all: Offers) {
-  const { previous, days } = all, { fresh, total, days: byDay } = withoutNew(all), turn = change(byDay, previous);
-  const offers = useGet<Offers>(turn.days ? `v1/offers?days=${turn.days}&limit=100&order=responses&details=true` : null).data;
-  const both = useGet<Offers>(turn.days ? "v1/offers?days=14&limit=1&details=true" : null).data;
+  const { previous, days } = all, { fresh, total } = withoutNew(all), { turn, offers } = useTurn(all), old = totalOf(all, fresh);
   const quiet = days.findIndex((d) => d.responses), n = contacts(total);
   const left = fresh.length ? `Without the ${fresh.length > 1 ? `${fresh.length} new offers` : `new offer ${fresh[0].name}`}, whose answers may still come, it is ${pct(share(total))}. ` : "";
   const late = slow(all.total) ? "Yeses take time, so the shares include those that are still expected. " : "";
   const text = `Last 7 days, all channels. ${quiet > 1 && !late ? `The last answer is of ${day(days[quiet].date)}. ` : late}${left}`;
   if (n >= 30 && total.positives === reached(total)) return <span>{text}No answer was a no: this share says nothing until noes or impressions are recorded too.</span>;
-  if (turn.days) {
+  if (turn?.days) {
     const fell = share(turn.since) < share(turn.before), z = together(offers?.pagination.total ?? 1);
-    const lost = (o: Offer) => (share(o.previous) - share(o)) * contacts(o) * (fell ? 1 : -1); // answers that make the difference
-    const mix = offers && both && shifted({ ...both.total, channels: both.channels }, { ...offers.total, channels: offers.channels });
-    const causes = (offers && both && !mix ? offers.data : []).filter((o) => differ(o, o.previous, z) && lost(o) > 0).sort((a, b) => lost(b) - lost(a)).slice(0, 2);
-    const rest = offers && causes.length > 0 && [minus(offers.total, causes), minus(offers.previous, causes.map((o) => o.previous))];
-    const others = rest && differ(rest[0], rest[1]) && (share(rest[0]) < share(rest[1])) === fell;
-    return <span>{text}<span class="ink">Since {day(days[turn.days - 1].date)} it is {pct(share(turn.since))}, before it was {pct(share(turn.before))}{causes.length > 0 && `: ${list(causes.map((o) => `${o.name} ${fell ? "fell" : "rose"} from ${pct(share(o.previous))} to ${pct(share(o))}`))}`}.
+    const lost = ([now, was]: Count[]) => (share(was) - share(now)) * contacts(now) * (fell ? 1 : -1); // answers that make the difference
+    const daysBefore = days.slice(turn.days).filter(contacts).length + (contacts(previous) ? 7 : 0);
+    const mix = offers && shifted(combined([totalOf(all), earlier(all)]), totalOf(offers), turn.days / daysBefore);
+    const causes = (offers && !mix ? offers.data : []).flatMap((offer) => { const pair = moved(offer, z); return pair && lost(pair) > 0 ? [{ offer, pair }] : []; }).sort((a, b) => lost(b.pair) - lost(a.pair)).slice(0, 2);
+    const named = causes.map((c) => c.offer), rest = offers && named.length > 0 && alike(totalOf(offers, named), combined([earlier(offers)], named.map(earlier)));
+    const others = rest && differ(...rest) && (share(rest[0]) < share(rest[1])) === fell;
+    return <span>{text}<span class="ink">Since {day(days[turn.days - 1].date)} it is {pct(share(turn.since))}, before it was {pct(share(turn.before))}{causes.length > 0 && `: ${list(causes.map(({ offer, pair: [now, was] }) => `${offer.name} ${fell ? "fell" : "rose"} from ${pct(share(was))} to ${pct(share(now))}`))}${sameChannels(named)}`}.
       {others && ` Other offers ${fell ? "fell" : "rose"} too.`}
-      {mix && ` The mix of channels explains most of that: ${mix.channelId || "“no channel”"} had ${pct(mix.before)} of the answers, and ${mix.since ? pct(mix.since) : offers.channels?.[19] ? "few" : "none"} since. If that is not planned, check that its answers arrive.`}</span></span>;
+      {mix && ` The mix of channels explains most of that: ${channelName(mix)} had ${mix.before ? pct(mix.before) : all.channels?.[19] ? "few" : "none"} of the answers, and ${mix.since ? pct(mix.since) : offers.channels?.[19] ? "few" : "none"} since.`}
+      {mix?.lost && " If that is not planned, check that its answers arrive."}</span></span>;
   }
   if (!n) return <span>{text}The week before, {pct(previous.rate)} were a yes.</span>;
   if (!previous.responses) return <span>{text}There are no answers from the week before.</span>;
-  return <span>{text}The week before it was {pct(previous.rate)}: {differ(total, previous) ? "more than chance explains" : "chance may explain the difference"}.</span>;
+  const really = moved(old);
+  return <span>{text}The week before it was {pct(previous.rate)}: {!differ(total, previous) ? "chance may explain the difference" : really && (share(really[0]) < share(really[1])) === (share(total) < share(previous)) ? "more than chance explains" : "the mix of channels may explain the difference"}.</span>;
 }
+
+/** Says of shares that they were weighted, if there are several channels. */
+const sameChannels = (of: Pick<Offer, "channels" | "previousChannels">[]): string =>
+  (new Set(of.flatMap((o) => [...o.channels ?? [], ...o.previousChannels ?? []]).map((c) => c.channelId)).size > 1 ? ", for the same mix of channels" : "");
 
 /** Accepted by day with the range that chance explains; days come newest first. */
 export function ByDay({ days }: { days: (Count & { date: string; rate: number | null })[] }) {
@@ -134,24 +154,28 @@ const orders: [string, string][] = [["best", "accepted most, allowing for chance
 /** Offers by how often they are accepted. Colour is for what chance does not explain. */
 function Works() {
   const [order, setOrder] = useState("best");
-  const offers = useGet<Offers>(order === "best" ? week : `${week}&order=${order}`), first = useGet<Offers>(week).data, falls = useFalls(), silent = useSilent();
+  const offers = useGet<Offers>(order === "best" ? week : `${week}&order=${order}`), first = useGet<Offers>(week).data, lead = useLeader(), yeses = useYeses();
   const [last, setLast] = useState<Offers>(); // while another order loads
   const [values, setValues] = useState<Values>();
   const shown = offers.data ?? last;
   useEffect(() => { if (offers.data) setLast(offers.data); }, [offers.data]);
-  if (!shown) return offers.error ? <Problem error={offers.error} again={offers.again} /> : <Waiting rows={8} />;
-  const base = baseline(first ?? shown), { mean, without, byChannel } = base;
+  const base = useMemo(() => shown && baseline(first ?? shown), [first ?? shown]);
+  if (!shown || !base) return offers.error ? <Problem error={offers.error} again={offers.again} /> : <Waiting rows={8} />;
+  const { mean, without, byChannel } = base;
   // An offer with few answers has a range so wide that it would press the others together.
   const max = Math.min(niceMax(Math.max(...shown.data.map((o) => (contacts(o) >= 30 ? Math.max(range(o, shown)[1], base.of(o)) : o.rate ?? 0)), mean * 1.5)), 1);
-  const winner = first && best(first, falls, silent);
+  const verdict = lead?.winner ? `${lead.winner.name} stands out above the average${byChannel ? " of its channels" : ""}`
+    : lead?.rival ? `no offer stands out: ${lead.rival.name} may be the best, but its figures do not show that for sure` : lead && shown.pagination.total > 1 && "no offer stands out above the average";
   return (
     <section>
       <div class="head">
-        <h2>What works <small>{winner ? `${winner.name} stands out above the average${byChannel ? " of its channels" : ""}` : shown.pagination.total > 1 && "no offer stands out above the average"}</small></h2>
+        <h2>What works <small>{verdict}</small></h2>
         {shown.data.length > 8 && <label class="inline">Order <select value={order} onChange={(e) => setOrder(e.currentTarget.value)}>{orders.map(([id, name]) => <option value={id}>{byChannel ? name.replace("chance", "chance and channel") : name}</option>)}</select></label>}
       </div>
       <p class="why">This counts yeses, not what they are worth: an offer with fewer yeses may earn more.{" "}
         {!values && <button type="button" class="link" onClick={() => setValues(new Map())}>Compare by value</button>}</p>
+      {yeses.length > 0 && <p class="why">Each of {list(yeses)} is a yes.{values && " So enter what such a yes brings on average, not the price of a purchase."}
+        {" "}To count only one of them, your application must send the others with an outcome type that is neutral.</p>}
       <p class="why">It is not an A/B test. Models and bandits show different offers to different customers, so the last offer may be the best one for those who get it.
         Before you drop one, try some customers in <a href="#/play/models">Play</a>.</p>
       <Scroll label="What works">
@@ -169,7 +193,7 @@ function Works() {
       <p class="quiet">The comparison allows for the days on which an offer ran. A new offer is compared only with those that began on the same day.{shown.pagination.hasMore && " The order holds within each hundred rows."}</p>
       {!byChannel && shown.channels?.[1] && <p class="quiet">Channels are not compared: yeses and noes seem to be recorded in different ones. Send the same channel with a ranking and with all its outcomes.</p>}
       {values && <p class="quiet">Enter what a yes is worth to you; it is not stored. An offer earns that times its share of yes, per 100 customers who answered or saw it.{byChannel && " Compare offers within one channel."}</p>}
-      {without.length > 0 && <p class="quiet">The average leaves out {list(without.map((o) => o.name))}: there are no noes, or the share is far from last week's. Check that all answers arrive.</p>}
+      {without.length > 0 && <p class="quiet">The average leaves out {list(without.map((o) => o.name))}: there are no noes, or the share is far from last week's in the same channels. Check that all answers arrive.</p>}
       <p class="quiet">The ranges are wider where the same customers answer again and again.</p>
     </section>
   );
@@ -194,13 +218,13 @@ function Rows(props: RowsProps) {
           <td class="wide quiet">{o.categoryId}</td>
           <td class="n">{num(o.responses)}{reached(o) > o.responses && <small> of {num(reached(o))} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
-          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) ? "" : tone(o, offers, base.of(o))} />}
+          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) || lifted(o, offers).length ? "" : tone(o, offers, base.of(o))} />}
             <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, compared with ${pct(base.of(o))}`}</span></td>
           {values && <Fragment>
             <td class="n"><input type="number" step="any" min="0" aria-label={`Value of a yes to ${o.name}`} value={values.get(o.offerId) ?? ""} onInput={(e) => setValues(new Map(values).set(o.offerId, e.currentTarget.value))} /></td>
             <td class="n strong">{o.rate != null && worth(o) != null ? <Fragment>{amount(o.rate * worth(o)!)}<small class="below">{range(o, offers).map((r) => amount(r * worth(o)!)).join(" to ")}</small></Fragment> : "–"}</td>
           </Fragment>}
-          <td class="n wide">{moved(o, offers)}</td>
+          <td class="n wide">{toLastWeek(o, offers)}</td>
         </tr>
       ))}
       {next.data ? <Rows {...props} offers={next.data} /> : offers.pagination.hasMore && <tr><td colSpan={values ? 8 : 6}><button type="button" onClick={() => setMore(true)}>Show 100 more of {num(offers.pagination.total)}</button></td></tr>}
@@ -214,9 +238,9 @@ function Channels({ of, worth }: { of: Offer; worth?: number }) {
   return <div class="channels">{largest.map((c) => <small>{c.channelId || "no channel"} {pct(share(c))} of {num(contacts(c))}{worth != null && `, earns ${amount(share(c) * worth)}`}</small>)}</div>;
 }
 
-function moved(o: Offer, all: Offers) {
-  if (!contacts(o.previous) || o.rate == null) return <span class="quiet">–</span>;
-  return differ(o, o.previous, together(all.pagination.total)) ? points(o.rate - o.previous.rate!) : <span class="quiet">no clear change</span>;
+function toLastWeek(o: Offer, all: Offers) {
+  const pair = moved(o, together(all.pagination.total));
+  return pair ? points(share(pair[0]) - share(pair[1])) : <span class="quiet">{alike(o, earlier(o)) ? "no clear change" : "–"}</span>;
 }
 
 function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
@@ -224,6 +248,8 @@ function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   if (fall) return `${fall.ofNoes ? "rose" : "fell"} to ${pct(share(fall.since))} since yesterday`;
   const lost = loss(o, all);
   if (lost) return `may be too high: ${pct(share(lost.during))} were a yes ${lost.oldest > lost.newest ? `from ${day(all.days[lost.oldest].date)} to` : "on"} ${day(all.days[lost.newest].date)}, as if noes got lost`;
+  const loose = lifted(o, all);
+  if (loose.length) return `may be too high: ${list(loose.map(channelName))} ${loose.length > 1 ? "have" : "has"} only yeses`;
   // Doubts matter where they could move the rate out of its range.
   const d = o.doubts, n = contacts(o);
   if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";
@@ -252,6 +278,8 @@ function Needs() {
   const all = useGet<Offers>(week).data, lately = useGet<Offers>(sinceYesterday), falls = useFalls();
   const needs = [false, true].flatMap((ofNoes) => ofFalls(falls.filter((f) => f.ofNoes === ofNoes)));
   if (!needs.length && all && lately.data) needs.push(...ofTotal(all, lately.data));
+  const paused = all && !slow(all.total) && all.days.slice(0, leastQuietDays).every((d) => !d.responses), fortnight = useGets<Offers>(paused ? ["v1/offers?days=14&limit=1"] : []);
+  needs.push(...ofQuiet(fortnight[0]?.data));
   const members: any[] = (families.data ?? []).flatMap((f) => f.members.map((m: any) => ({ ...m, family: f.family })));
   const names = new Map<string, string>(members.map((m) => [m.modelId, members.some((o) => o.name === m.name && o.modelId !== m.modelId) ? `${m.name} (${m.family})` : m.name]));
   const later = (alerts.data ?? []).filter((a) => !due(a));
@@ -261,7 +289,7 @@ function Needs() {
   needs.push(...(families.data ?? []).flatMap((f) => ofFamily(f, experiments.data ?? [])));
   needs.push(...failures(jobs.data?.data ?? []).map((j) => ofFailure(j, names, optimizations.data?.optimizations ?? [])));
   needs.sort((a, b) => urgency.indexOf(a.mark) - urgency.indexOf(b.mark));
-  const sources = [alerts, families, experiments, jobs, models, optimizations, lately, ...results, ...lifts], complete = sources.every((s) => s.data);
+  const sources = [alerts, families, experiments, jobs, models, optimizations, lately, ...fortnight, ...results, ...lifts], complete = sources.every((s) => s.data);
   const failed = sources.filter((s, i) => s.error && sources.findIndex((o) => o.error?.message === s.error!.message) === i); // each problem once
   return (
     <section>
@@ -281,23 +309,28 @@ function Needs() {
   );
 }
 
-const sinceAndBefore = (since: Count, before: Count): string => `Since yesterday ${pct(share(since))} of ${num(reached(since))} were a yes, before it was ${pct(share(before))}.`;
+const sinceAndBefore = (since: Count, before: Count, answers: number, of: Offer | Offers): string =>
+  `Since yesterday ${pct(share(since))} of ${num(answers)} were a yes, before it was ${pct(share(before))}${sameChannels([of])}.`;
 
 /** One entry for all: a broken feed makes many offers fall. */
 function ofFalls(falls: Fall[]): Need[] {
   if (!falls.length) return [];
-  const { offer, before, since, ofNoes } = falls[0], many = falls.length > 1;
+  const { offer, before, since, ofNoes, answers } = falls[0], many = falls.length > 1;
   return [{
     mark: "warning", title: falls.length > 3 ? plural(falls.length, "offer") : list(falls.map((f) => f.offer.name)),
-    text: `${sinceAndBefore(since, before)}${many ? ` The figures are of ${offer.name}.` : ""} Check that ${ofNoes ? "its noes or impressions arrive" : "the offer works and that its yeses arrive"}.`,
+    text: `${sinceAndBefore(since, before, answers, offer)}${many ? ` The figures are of ${offer.name}.` : ""} Check that ${ofNoes ? "its noes or impressions arrive" : "the offer works and that its yeses arrive"}.`,
   }];
 }
 
 /** Each offer may have too few answers to show a fall that all have together. New offers are left out. */
 function ofTotal(all: Offers, last: Offers): Need[] {
-  const { total, days } = withoutNew(all), since = { ...add(days.slice(0, 2)), designEffect: last.total.designEffect };
-  const before = fellFrom({ ...total, previous: all.previous }, since, together(1));
-  return before ? [{ mark: "warning", title: "All offers", text: `${sinceAndBefore(since, before)} Check that the yeses arrive.` }] : [];
+  const { fresh } = withoutNew(all), since = totalOf(last, fresh), found = fall(totalOf(all, fresh), since, together(1));
+  return found && !found.ofNoes ? [{ mark: "warning", title: "All offers", text: `${sinceAndBefore(found.since, found.before, reached(since), all)} Check that the yeses arrive.` }] : [];
+}
+
+function ofQuiet(fortnight?: Offers): Need[] {
+  const quiet = fortnight ? quietDays(fortnight.days) : 0;
+  return quiet ? [{ mark: "warning", title: "All offers", text: `No answer has come after ${day(fortnight!.days[quiet].date)}. If that is not planned, check that your application sends its outcomes.` }] : [];
 }
 
 function ofAlerts(alerts: any[], names: Map<string, string>): Need {

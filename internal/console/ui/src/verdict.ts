@@ -100,7 +100,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
   if (r.srm.warning) {
     return { answer: "This test cannot be trusted", text: "Customers are not divided as planned, so its groups cannot be compared. Look for requests that skip the test, then start a new one.", decided: false, broken: true };
   }
-  if (r.mixedSplits) return { answer: "This test cannot be trusted", text: "It has counted over several splits. Start a new test with “praetor experiments create”.", decided: false, broken: !over };
+  if (r.mixedSplits) return { answer: "This test cannot be trusted", text: "It has counted over several splits. End it, and ask whoever made it for a new one.", decided: false, broken: !over };
   const name = (v: any): string => names.get(v.modelId) ?? v.variant;
   const are = (vs: any[]): string => `${list(vs.map(name))} ${vs.length > 1 ? "are" : "is"}`;
   const [won, ...also] = challengers.filter((v: any) => agreed(v) > 0).sort((a: any, b: any) => (champion?.value ? b.value.mean - a.value.mean : b.rate - a.rate));
@@ -152,7 +152,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
     return {
       answer: `${are(lost)} worse than the champion`, decided: false, harmful: true,
       text: `${list(lost.map((v: any) => pct(v.rate)))} accepted against the champion's ${pct(champion?.rate)}: more than chance explains. ${are(challengers.filter((v: any) => !lost.includes(v)))} not decided.` + yesesOnly +
-        (over ? "" : " End the test. To go on with the others, start a new one with “praetor experiments create”."),
+        (over ? "" : " End the test. To go on with the others, ask whoever made it for a new one: the console cannot make tests."),
     };
   }
   if (r.variants.every((v: any) => v.positives === v.samples && !v.open) && r.variants.some((v: any) => v.samples >= 30)) {
@@ -175,7 +175,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
     return { answer: `Not decided yet: day ${passed} of ${e.promoteAfterDays}`, text: `${early ? "Each variant needs 100 answers before it can be compared." : "Chance still explains the difference."} Let it run; the verdict says when you may stop.${whatCounts}`, decided: false };
   }
   if (early) return { answer: "Too few answers, though its time is up", text: "Each variant needs 100 answers before it can be compared. Check that answers arrive." + whatCounts, decided: false };
-  return { answer: "No difference shown, though its time is up", text: `After ${e.promoteAfterDays} days chance still explains the difference. Keep the champion, or let it run on.`, decided: false };
+  return { answer: "No difference shown, though its time is up", text: `After ${plural(days(r.countedSince ?? e.startedAt), "day")} chance still explains the difference. Keep the champion, or let it run on.`, decided: false };
 }
 
 /** Of how many tests of a kind a list reads the results. */

@@ -10,6 +10,7 @@ import (
 // The binary form of an outcome, the same in the log and in the history:
 //
 //	outage     optional: the byte markOutage
+//	off        optional: the byte markSilenceOff
 //	original   optional: the byte markOriginal, then see appendOriginal
 //	whole      optional, after an original: the byte markWhole, then its family and its two rows
 //	channel    optional: the byte markChannel, then the decision's channel, length-prefixed
@@ -47,6 +48,7 @@ const (
 	markChannel    = markTime | 32
 	markWhole      = markTime | 64
 	markOutage     = markTime | 128
+	markSilenceOff = markTime | 128 | 1
 )
 
 // LevelDecided is the level of the builds that read the time of an outcome's decision.
@@ -67,6 +69,9 @@ const LevelChannel = 14
 // LevelOutage is the level from which decisions that were made in an outage of writes are left out.
 const LevelOutage = 15
 
+// LevelSilenceOff is the level of the builds that read that an outcome came while no silence was recorded.
+const LevelSilenceOff = 15
+
 // minFieldSize is the encoded size of the shortest field: an empty name and its
 // kind.
 const minFieldSize = 2
@@ -76,6 +81,9 @@ const minFieldSize = 2
 func AppendOutcome(b []byte, o *decision.Outcome) []byte {
 	if o.InOutage {
 		b = append(b, markOutage)
+	}
+	if o.SilenceOff {
+		b = append(b, markSilenceOff)
 	}
 	if o.Original != nil {
 		b = appendOriginal(append(b, markOriginal), o.Original)
@@ -229,6 +237,10 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 	if inOutage {
 		flags = r.Byte()
 	}
+	silenceOff := flags == markSilenceOff
+	if silenceOff {
+		flags = r.Byte()
+	}
 	var original *decision.Original
 	if flags == markOriginal {
 		if original, flags = readOriginal(r), r.Byte(); flags == markWhole {
@@ -260,7 +272,7 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 		IdempotencyKey: r.String(), At: r.Varint(),
 		Direction: decision.Direction(flags >> directionShift & directionMask), Joined: flags&flagJoined != 0,
 		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt), Unassigned: unassigned, Seen: seen, Original: original,
-		OtherChannel: otherChannel, DecidedChannel: channel, InOutage: inOutage,
+		OtherChannel: otherChannel, DecidedChannel: channel, InOutage: inOutage, SilenceOff: silenceOff,
 	}
 	if flags&flagValue != 0 {
 		o.HasValue, o.ConversionValue = true, r.Float()

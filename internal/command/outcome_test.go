@@ -43,7 +43,7 @@ func TestOutcomeRoundTrip(t *testing.T) {
 	whole := elsewhere
 	whole.Original = &decision.Original{ID: rejoin.Original.ID, Whole: true, Family: "f", Attributes: full.Attributes, OfferAttributes: full.Context}
 	inOutage := whole
-	inOutage.InOutage = true
+	inOutage.InOutage, inOutage.SilenceOff = true, true
 	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin, elsewhere, whole, inOutage} {
 		b := AppendOutcome(nil, &want)
 		r := wire.NewReader(string(b))

@@ -104,6 +104,9 @@ type Outcome struct {
 	// InOutage: the joined decision was made while its node took no writes, and its family learns from
 	// silence. Other such decisions have lost their answers, so this one is in no rate.
 	InOutage bool
+	// SilenceOff: no model of the joined decision's family learned from silence when the outcome came.
+	// So the decisions of that time without an answer are not in the history.
+	SilenceOff bool
 	// Decided is when a joined decision was made whose id does not say that; 0: not known. See DecidedAt.
 	Decided Time
 	// OtherChannel: the joined decision has another channel than the outcome, DecidedChannel. That is

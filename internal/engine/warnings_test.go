@@ -65,7 +65,7 @@ func TestTrainingAfterSilenceIsSwitchedOn(t *testing.T) {
 		s := shop{node: n, decider: n.model("decider", decision.Scorecard, "family", `"f"`).ID}
 		s.pastVisits(400, 3*oneHour, dismissEvery)
 		m := n.model("m", decision.LogisticRegression, "family", `"f"`, "learningConfig", `{"reward":{"silence":"negative"}}`)
-		if got := strings.Join(s.train(m.ID).Metrics.Warnings, "\n"); !strings.Contains(got, "silence may not have been recorded") {
+		if got := strings.Join(s.train(m.ID).Metrics.Warnings, "\n"); !strings.Contains(got, "when silence was not recorded") {
 			t.Errorf("one in %d refusals is reported: a training at once has the warnings %q, want one of silence", dismissEvery, got)
 		}
 		s.pastVisits(200, oneHour/6, dismissEvery)

@@ -9,13 +9,12 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/hash"
-	"github.com/praetor-engine/praetor/internal/learn"
 )
 
 // Silence is recorded only while some model learns it. Of other times the history has the answers
-// alone, which bias a model unless the client reported every refusal. The history does not mark these
-// times. They show as long runs of answers without a silent decision, and the later decisions show
-// whether the client leaves some silent. See "When silence is switched on" in docs/decisions.md.
+// alone, which bias a model unless the client reported every refusal. They are a long run without a
+// silent decision, and have SilenceOff. The later decisions show whether the client leaves some silent.
+// See "When silence is switched on" in docs/decisions.md.
 
 const (
 	// A run is judged if it has minRun answers, and one in runShare of the family's successes.
@@ -29,7 +28,7 @@ const (
 	longRun = 10
 )
 
-// mark is a labelled decision: its second, 30 bits of its id's hash, and its label. So marks sort
+// mark is a labelled decision: its second, 29 bits of its id's hash, markOff and its label. So marks sort
 // by time, and by chance within a second.
 type mark uint64
 
@@ -38,12 +37,16 @@ const (
 	markFailure
 	markSuccess
 	labelBits mark = 3
+	markOff   mark = 4 // the answer has SilenceOff
 )
 
-// markOf returns the mark of a joined outcome's decision, without a label.
+// markOf returns the place of a joined outcome's decision.
 func markOf(o *decision.Outcome, decided decision.Time) mark {
-	return mark(uint64(decided/1000)<<32|hash.Mix(hash.Of(o.DecisionID))>>32) &^ labelBits
+	return mark(uint64(decided/1000)<<32 | hash.Mix(hash.Of(o.DecisionID))>>32).place()
 }
+
+// place returns a mark without what it says of the answer.
+func (m mark) place() mark { return m &^ (labelBits | markOff) }
 
 func (m mark) time() decision.Time { return decision.Time(m>>32) * 1000 }
 
@@ -69,31 +72,26 @@ func (t tally) stoppedAfter(r run) bool {
 
 // run is one run, with the silent decisions that follow it.
 type run struct {
-	first, last mark // without labels
+	first, last mark // places
+	off         bool // silence was not recorded at its end
 	tally
 }
 
-// familyMarks are the decisions of a family whose reward window is over.
-type familyMarks struct {
-	marks []mark
-	// The silence of decisions after unsure was recorded for certain. A run ends there.
-	unsure decision.Time
-}
-
-func (f *familyMarks) runs() (all []run) {
-	slices.Sort(f.marks)
-	for _, m := range f.marks {
-		n := len(all) - 1
+// runsOf sorts the marks of a family. A run also ends where silence was switched on.
+func runsOf(marks []mark) (all []run) {
+	slices.Sort(marks)
+	for _, m := range marks {
+		n, off := len(all)-1, m&markOff != 0
 		if m&labelBits == markSilent {
 			if n >= 0 {
 				all[n].silent++
 			}
 			continue
 		}
-		if n < 0 || all[n].silent > 0 || all[n].last.time() <= f.unsure && m.time() > f.unsure {
-			all, n = append(all, run{first: m &^ labelBits, tally: tally{runs: 1}}), n+1
+		if n < 0 || all[n].silent > 0 || all[n].off && !off && m.time() > all[n].last.time() {
+			all, n = append(all, run{first: m.place(), tally: tally{runs: 1}}), n+1
 		}
-		all[n].last = m &^ labelBits
+		all[n].last, all[n].off = m.place(), all[n].off || off
 		if all[n].answers++; m&labelBits == markSuccess {
 			all[n].successes++
 		}
@@ -101,31 +99,60 @@ func (f *familyMarks) runs() (all []run) {
 	return all
 }
 
-// judge returns the runs that lack their silence, and those of which it is too early to say. The newest are first.
-func (f *familyMarks) judge() (biased, doubtful []run) {
-	all := f.runs()
-	var total, later tally // later has only the runs that stay
-	for _, r := range all {
-		total = total.plus(r.tally)
+// lacksSilence is false for a short run: the silence of the last window before a switch is recorded.
+func (r run) lacksSilence() bool { return r.off && r.answers >= minRun }
+
+// verdict says what a training does with a run that lacks its silence.
+type verdict int
+
+const (
+	complete verdict = iota // it stays: the client reports every refusal
+	biased                  // it is left out
+	early                   // it stays, with a warning: the later decisions are too few
+	likely                  // it stays, with a warning: its rate says that the client reported refusals then
+)
+
+// judge looks at the later runs in order, and stops when they show silence. So a run that is left out
+// does not come back when the client begins to report every refusal.
+func (r run) judge(later []run) verdict {
+	if r.successes == r.answers {
+		return biased
 	}
-	for _, r := range slices.Backward(all) {
-		others := tally{runs: total.runs - 1, answers: total.answers - r.answers}
-		switch {
-		case r.last.time() > f.unsure || r.answers < minRun || r.successes*runShare < total.successes:
-		case later.enough():
-			if later.contradicts(r) && !later.stoppedAfter(r) {
-				biased = append(biased, r)
-				continue
+	var seen tally
+	silent := false
+	for _, next := range later {
+		if !next.lacksSilence() {
+			if seen = seen.plus(next.tally); seen.enough() && seen.contradicts(r) {
+				if silent = true; seen.answers >= enoughAnswers {
+					break
+				}
 			}
-		case total.successes == total.answers: // the client reports no refusals
-			biased = append(biased, r)
-			continue
-		case !others.enough() || others.contradicts(r):
-			doubtful = append(doubtful, r)
 		}
-		later = later.plus(r.tally)
 	}
-	return biased, doubtful
+	switch {
+	case silent && seen.stoppedAfter(r):
+		return likely
+	case silent:
+		return biased
+	case seen.enough():
+		return complete
+	}
+	return early
+}
+
+// judgeAll returns the runs of a family that lack their silence, by verdict.
+func judgeAll(marks []mark) (found [likely + 1][]run) {
+	all, successes := runsOf(marks), 0
+	for _, r := range all {
+		successes += r.successes
+	}
+	for i, r := range all {
+		if r.lacksSilence() && r.successes*runShare >= successes {
+			v := r.judge(all[i+1:])
+			found[v] = append(found[v], r)
+		}
+	}
+	return found
 }
 
 // unrecorded is what a training knows of the times whose silence was not recorded.
@@ -144,57 +171,53 @@ func (u *unrecorded) has(o *decision.Outcome) bool {
 	return ok && slices.ContainsFunc(u.biased[o.Family], func(r run) bool { return r.first <= m && m <= r.last })
 }
 
-func (u *unrecorded) add(family string, f *familyMarks) {
-	biased, doubtful := f.judge()
-	if u.biased[family] = biased; len(biased) > 0 {
-		u.warnings = append(u.warnings, "the training left out "+describeRuns(family, biased)+
-			": silence was not recorded then, and not every refusal is reported, so they would make the rates too high")
+func (u *unrecorded) add(family string, marks []mark) {
+	found := judgeAll(marks)
+	u.biased[family] = found[biased]
+	warn := func(v verdict, format string) {
+		if runs := found[v]; len(runs) > 0 {
+			answers := 0
+			for _, r := range runs {
+				answers += r.answers
+			}
+			which := fmt.Sprintf("%d answers to decisions of the family %q between %s and %s, when silence was not recorded", answers, family, runs[0].first.time(), runs[len(runs)-1].last.time())
+			u.warnings = append(u.warnings, fmt.Sprintf(format, which))
+		}
 	}
-	if len(doubtful) > 0 {
-		u.warnings = append(u.warnings, "the training has "+describeRuns(family, doubtful)+
-			", when silence may not have been recorded: unless you report every refusal, its rates are too high; "+
-			fmt.Sprintf("train again when newer decisions have %d answers and their reward window is over: that training leaves out the old answers if it must", enoughAnswers))
-	}
+	warn(biased, `the training left out %s: they would make the rates too high; if you did report every refusal, a model with learningConfig.reward.silence "ignore" learns them`)
+	warn(early, "the training has %s: unless you report every refusal, its rates are too high; "+
+		fmt.Sprintf("train again when newer decisions have %d answers and their reward window is over: that training leaves out the old answers if it must", enoughAnswers))
+	warn(likely, "the training has %s: unless you reported every refusal then, its rates are too high")
 }
 
-// describeRuns takes runs with the newest first.
-func describeRuns(family string, runs []run) string {
-	answers := 0
-	for _, r := range runs {
-		answers += r.answers
-	}
-	return fmt.Sprintf("%d answers to decisions of the family %q between %s and %s", answers, family, runs[len(runs)-1].first.time(), runs[0].last.time())
-}
-
-// findUnrecorded reads the history at its first call, which takes 8 bytes for each decision and 48 for each run.
+// findUnrecorded reads the history at its first call, which takes 8 bytes for each decision and 56 for each run.
 func (s *Source) findUnrecorded(ctx context.Context) (*unrecorded, error) {
 	if found := s.unrecorded.Load(); found != nil || s.At == 0 || !s.Spec.Reward.Silence {
 		return found, nil
 	}
-	window := s.windows()
-	isOpen, isLost := s.incomplete(window)
-	isRecorded := s.recorded(window)
-	families := map[string]*familyMarks{}
+	isOpen, isLost := s.incomplete(s.windows())
+	families := map[string]*[]mark{}
 	err := s.eachRejoined(ctx, func(o *decision.Outcome) error {
 		at, joined := o.DecidedAt()
 		positive, _, labels := s.Spec.Label(o)
 		if !joined || !labels || !s.Spec.Admits(s.ModelID, o) || isOpen(o) || isLost(o) {
 			return nil
 		}
-		f := families[o.Family]
-		if f == nil {
-			f = &familyMarks{}
-			families[strings.Clone(o.Family)] = f
-		}
-		label := markFailure
+		m := markOf(o, at)
 		if positive {
-			label = markSuccess
-		} else if o.Type == decision.NoResponse {
-			label = markSilent
+			m |= markSuccess
+		} else if o.Type != decision.NoResponse {
+			m |= markFailure
 		}
-		if f.marks = append(f.marks, markOf(o, at)|label); at > f.unsure && !isRecorded(o, at) {
-			f.unsure = at
+		if o.SilenceOff {
+			m |= markOff
 		}
+		marks := families[o.Family]
+		if marks == nil {
+			marks = new([]mark)
+			families[strings.Clone(o.Family)] = marks
+		}
+		*marks = append(*marks, m)
 		return nil
 	})
 	if err != nil {
@@ -202,35 +225,8 @@ func (s *Source) findUnrecorded(ctx context.Context) (*unrecorded, error) {
 	}
 	found := &unrecorded{biased: map[string][]run{}}
 	for _, family := range slices.Sorted(maps.Keys(families)) {
-		found.add(family, families[family])
+		found.add(family, *families[family])
 	}
 	s.unrecorded.Store(found)
 	return found, nil
-}
-
-// recorded returns whether the present models prove that silence was recorded when the reward window of
-// an outcome's decision ended. A model does not store when it began to learn silence, or joined its family.
-func (s *Source) recorded(windowOf func(*decision.Outcome) decision.Time) func(o *decision.Outcome, decided decision.Time) bool {
-	always := map[string]bool{}         // the models that have learned silence since they were made
-	since := map[string]decision.Time{} // by family
-	for id, mr := range s.Machine.Directory.Models().All() {
-		if mr.TenantID != s.TenantID {
-			continue
-		}
-		if spec, rec := mr.Actor.Published().Spec, mr.Record(); spec != nil && spec.Reward.Silence {
-			always[id] = rec.Revision == rec.Version // a new version raises both, a new setting only the first
-			for _, family := range append([]string{spec.Family}, spec.Filter.Families...) {
-				if at, ok := since[family]; !ok || rec.UpdatedAt < at {
-					since[family] = rec.UpdatedAt
-				}
-			}
-		}
-	}
-	return func(o *decision.Outcome, decided decision.Time) bool {
-		from := func(family string) bool {
-			at, ok := since[family]
-			return ok && decided+windowOf(o) >= at
-		}
-		return always[o.ModelID] || from(o.Family) || from(learn.AllFamilies)
-	}
 }

@@ -4,8 +4,6 @@ import (
 	"flag"
 	"math/rand/v2"
 	"testing"
-
-	"github.com/praetor-engine/praetor/internal/decision"
 )
 
 var unrecordedRuns = flag.Int("unrecorded-runs", 20, "runs of each case of TestUnrecordedSilenceAgainstTruth")
@@ -19,10 +17,9 @@ type period struct {
 	lost      float64 // the share of all answers that does not arrive
 }
 
-// simulate makes 3 decisions a second. The models prove that silence was recorded after the last period without,
-// or, if they were just changed, nothing.
-func simulate(rng *rand.Rand, periods []period, changed bool) *familyMarks {
-	f, n := &familyMarks{}, 0
+// simulate makes 3 decisions a second.
+func simulate(rng *rand.Rand, periods []period) (marks []mark) {
+	n := 0
 	for _, p := range periods {
 		for range p.decisions {
 			label := markSilent
@@ -33,28 +30,27 @@ func simulate(rng *rand.Rand, periods []period, changed bool) *familyMarks {
 			case rng.Float64() < p.reported:
 				label = markFailure
 			}
-			if n++; label != markSilent || p.recorded {
-				f.marks = append(f.marks, mark(n/3)<<32|mark(rng.Uint32())&^labelBits|label)
+			if n++; !p.recorded && label == markSilent {
+				continue
+			} else if !p.recorded {
+				label |= markOff
 			}
-		}
-		if !p.recorded || changed {
-			f.unsure = decision.Time(n/3) * 1000
+			marks = append(marks, mark(n/3)<<32|mark(rng.Uint32()).place()|label)
 		}
 	}
-	return f
+	return marks
 }
 
 func TestUnrecordedSilenceAgainstTruth(t *testing.T) {
 	const left, warned, kept = 0, 1, 2
-	changed := false
 	f := func(name string, want int, periods ...period) {
 		t.Helper()
 		var got [3]int
 		for seed := range *unrecordedRuns {
-			switch biased, doubtful := simulate(rand.New(rand.NewPCG(uint64(seed), 1)), periods, changed).judge(); {
-			case len(biased) > 0:
+			switch found := judgeAll(simulate(rand.New(rand.NewPCG(uint64(seed), 1)), periods)); {
+			case len(found[biased]) > 0:
 				got[left]++
-			case len(doubtful) > 0:
+			case len(found[early])+len(found[likely]) > 0:
 				got[warned]++
 			default:
 				got[kept]++
@@ -85,17 +81,14 @@ func TestUnrecordedSilenceAgainstTruth(t *testing.T) {
 	f("all, and the rate halves", kept, off(1), period{1000, 0.05, 1, true, 0})
 	f("all, and 2 % get lost", kept, off(1), period{150, 0.1, 1, true, 0.02})
 	f("all, with an outage", kept, off(1), on(500, 1), period{2000, 0.1, 1, true, 1}, on(500, 1))
-	f("all, and half get lost for a while", kept, off(1), period{100, 0.1, 1, true, 0.5}, on(1000, 1))
-	f("all, and none once silence is recorded", kept, off(1), on(1000, 0))
+	f("all, and half get lost for a while", left, off(1), period{100, 0.1, 1, true, 0.5}, on(1000, 1)) // a needless loss
+	f("all, and none once silence is recorded", warned, off(1), on(1000, 0))
 	f("all, and half once silence is recorded", left, off(1), on(1000, 0.5)) // a loss that the history cannot prevent
 	f("always recorded: all, then half", kept, on(3000, 1), on(1000, 0.5))
+	f("always recorded: all and none in turn", kept, on(600, 1), on(600, 0), on(600, 1), on(600, 0))
 
-	changed = true
-	f("changed: a tenth", left, off(0.1), on(1000, 0.1))
-	f("changed: a tenth; on, off, at once", warned, on(1000, 0.1), off(0.1))
-	f("changed: all, and 2 % get lost", kept, off(1), period{1000, 0.1, 1, true, 0.02})
-	f("changed: all, with an outage", kept, off(1), on(500, 1), period{2000, 0.1, 1, true, 1}, on(500, 1))
-	f("changed: always recorded, no refusals", kept, on(3000, 0))
-	f("changed: always recorded, half", kept, on(3000, 0.5))
-	f("changed: always recorded, 85 %", kept, on(3000, 0.85))
+	f("a tenth; on, off, at once", warned, on(1000, 0.1), off(0.1))
+	f("none, and all later on", left, off(0), on(400, 0), on(6000, 1))
+	f("a tenth, and all later on", left, off(0.1), on(400, 0.1), on(6000, 1))
+	f("60 %, and none once silence is recorded", warned, off(0.6), on(1000, 0))
 }

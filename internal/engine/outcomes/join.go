@@ -165,7 +165,8 @@ func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome, mark 
 // complete fills in what the outcome does not say itself.
 func (s *Outcomes) complete(tenantID string, o *decision.Outcome, m *pending.Match) {
 	o.Joined, o.Counted, o.Seen, o.Unassigned = true, m.Counted, m.Seen, m.ExperimentID == ""
-	o.InOutage = m.InOutage && s.Machine.Directory.SilentFamilies().Has(tenantID, m.Family)
+	silence := s.Machine.Directory.SilentFamilies().Has(tenantID, m.Family)
+	o.InOutage, o.SilenceOff = m.InOutage && silence, !silence
 	if _, known := o.DecidedAt(); !known {
 		o.Decided = m.At
 	}
@@ -173,7 +174,7 @@ func (s *Outcomes) complete(tenantID string, o *decision.Outcome, m *pending.Mat
 	setMissing(&o.OfferID, m.OfferID)
 	setMissing(&o.CategoryID, m.CategoryID)
 	setMissing(&o.ChannelID, m.ChannelID)
-	if o.ChannelID != m.ChannelID && (m.ChannelID != "" || m.Counted != nil || s.Machine.Directory.SilentFamilies().Has(tenantID, m.Family)) {
+	if o.ChannelID != m.ChannelID && (m.ChannelID != "" || m.Counted != nil || silence) {
 		o.OtherChannel, o.DecidedChannel = true, m.ChannelID
 	}
 	if setMissing(&o.ModelID, m.ModelID); o.ModelID == m.ModelID {

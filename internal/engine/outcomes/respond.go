@@ -147,6 +147,9 @@ func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
 		if o.InOutage = o.InOutage && s.Level() >= command.LevelOutage; o.InOutage {
 			level = max(level, command.LevelOutage)
 		}
+		if o.SilenceOff = o.SilenceOff && s.Level() >= command.LevelSilenceOff; o.SilenceOff {
+			level = max(level, command.LevelSilenceOff)
+		}
 		o.OtherChannel = o.OtherChannel && channel
 	}
 	return level

@@ -23,6 +23,7 @@ type Observe struct {
 	ByOffer   bool  // the log has pending.LevelShown
 	Bounded   bool  // the log has command.LevelBounded
 	NewOffers bool  // the log has command.LevelNewOffers
+	Numbers   bool  // the log has command.LevelOfferNumbers
 	At        int64 // of the entry, Unix milliseconds; 0 below command.LevelEvidence
 	Pending   *Pending
 }
@@ -46,6 +47,7 @@ type Install struct {
 	// TrainedAt is when a training gave the state, Unix milliseconds; 0: none did.
 	TrainedAt int64
 	Bounded   bool  // as in Observe, for Since
+	Numbers   bool  // likewise
 	At        int64 // as in Observe
 }
 

@@ -89,7 +89,7 @@ func (a *modelActor) learn(b Initial) {
 func (a *modelActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *Observe:
-		a.bound(msg.Bounded)
+		a.follow(msg.Bounded, msg.Numbers)
 		a.write(msg.Index, msg.Pending, func() error { a.observe(msg); return nil })
 	case *Install:
 		a.lift(msg.At)
@@ -239,10 +239,17 @@ func (a *modelActor) load(state []byte) error {
 	return nil
 }
 
-// bound sets whether the learner applies the bounds that older builds do not have.
-func (a *modelActor) bound(bounded bool) {
-	if l, ok := a.learner.(interface{ SetBounded(bool) }); ok {
+// leveled is a learner that learns as older builds do until the log has a level.
+type leveled interface {
+	SetBounded(bool)
+	SetOfferNumbers(bool)
+}
+
+// follow sets which levels of the log the learner may use.
+func (a *modelActor) follow(bounded, numbers bool) {
+	if l, ok := a.learner.(leveled); ok {
 		l.SetBounded(bounded)
+		l.SetOfferNumbers(numbers)
 	}
 }
 
@@ -294,7 +301,7 @@ func (a *modelActor) install(msg *Install) error {
 	if msg.Since == nil || !a.typ.Learns(a.spec) {
 		return nil
 	}
-	a.bound(msg.Bounded)
+	a.follow(msg.Bounded, msg.Numbers)
 	return msg.Since.Each(func(o *decision.Outcome) {
 		if msg.TrainedAt == 0 || !a.wasOpen(o, msg.TrainedAt, false) {
 			a.relearn(o)

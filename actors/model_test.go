@@ -397,3 +397,35 @@ func TestEvidenceOfANewOfferFollowsTheLevel(t *testing.T) {
 		}
 	}
 }
+
+// The samples of a contextual bandit are replicated. Older builds take an offer's numbers only from
+// its first outcome, so all nodes must, until the log has command.LevelOfferNumbers.
+func TestNumbersOfOffersFollowTheLevel(t *testing.T) {
+	var outcomes []decision.Outcome
+	for i := range uint32(3) {
+		o := outcome("a", decision.Negative, i)
+		o.OfferAttributes = decision.Row{{Name: "discount", Kind: decision.Number, Num: float64(i)}}
+		outcomes = append(outcomes, o)
+	}
+	s := newSystem(t, nil)
+	for _, reached := range []bool{false, true} {
+		m := spawn(t, s, Initial{ID: "m", Spec: &learn.Spec{Type: decision.ContextualBandit}, Evidence: evidence.DefaultConfig(), Index: 1})
+		fresh := (<-m.Capture()).State
+		check := func(after string) {
+			state, err := m.StateJSON(t.Context())
+			if got := strings.Contains(string(state), `"knots":[0,1,2]`); err != nil || got != reached {
+				t.Errorf("level reached %t: after %s got %s, %v", reached, after, state, err)
+			}
+		}
+		await(t, func(p *Pending) { m.Send(&Observe{Index: 2, Outcomes: outcomes, Numbers: reached, Pending: p}) })
+		check("outcomes")
+		since := &replay{each: func(f func(*decision.Outcome)) error {
+			for i := range outcomes {
+				f(&outcomes[i])
+			}
+			return nil
+		}}
+		await(t, func(p *Pending) { m.Send(&Install{Index: 3, State: fresh, Since: since, Numbers: reached, Pending: p}) })
+		check("a replay")
+	}
+}

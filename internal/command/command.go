@@ -130,6 +130,9 @@ const LevelOpenSilence = 14
 // bring along: an older node would drop that.
 const LevelMoves = 15
 
+// LevelOfferNumbers is the level from which a contextual bandit samples an offer's numbers at every outcome.
+const LevelOfferNumbers = 15
+
 // LevelOf returns the least level of a build that can apply a command, 0 of what
 // is none.
 func LevelOf(command []byte) uint8 {

@@ -65,6 +65,7 @@ type Learner struct {
 	grown          bool // the encoders or the prior changed since the last Publish
 	learned        bool // since the last Publish
 	unbounded      bool // see SetBounded
+	firstNumbers   bool // see SetOfferNumbers
 	offerWeights   int  // of the offers' rows, for Bytes; 0: they are to be counted
 
 	// Memory of Observe.
@@ -208,12 +209,15 @@ func (l *Learner) encode(ex *learn.Example) {
 	for !l.unbounded && l.offers.Len() > l.mostOffers() { // their rows became longer
 		l.evict()
 	}
-	l.grown = l.customer.observe(ex.Row) || l.grown
+	l.grown = l.customer.observe(ex.Row, (*input).observe) || l.grown
 	c := l.offer(ex.OfferID)
-	if c != nil && c.State.seen == 0 && l.traits.observe(ex.Offer) {
+	if l.firstNumbers && c != nil && c.State.seen == 0 && l.traits.observe(ex.Offer, (*input).observe) {
 		l.grown = true
 	}
 	grown = l.traits.grow(ex.Offer, l.uses, l.room(&l.customer)) || grown
+	if !l.firstNumbers && l.traits.observe(ex.Offer, (*input).observeDistinct) {
+		l.grown = true
+	}
 	if grown {
 		l.grow()
 	}
@@ -227,6 +231,10 @@ func (l *Learner) encode(ex *learn.Example) {
 // SetBounded with false has the learner grow as older builds do, which apply maxWeights only to
 // a new offer. It is not part of the state.
 func (l *Learner) SetBounded(bounded bool) { l.unbounded = !bounded }
+
+// SetOfferNumbers with false has the learner sample an offer's numbers only at its first outcome,
+// as older builds do. It is not part of the state.
+func (l *Learner) SetOfferNumbers(all bool) { l.firstNumbers = !all }
 
 // room returns how many features one encoder may have next to the other.
 func (l *Learner) room(other *encoder) int {

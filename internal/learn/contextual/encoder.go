@@ -233,9 +233,9 @@ func (in *input) grow(v *decision.Field, e *encoder, room int) bool {
 	return true
 }
 
-// observe takes the row's numbers into the samples and reports whether knots
+// observe takes the row's numbers into the samples, each with take, and reports whether knots
 // were renewed.
-func (e *encoder) observe(row decision.Row) (renewed bool) {
+func (e *encoder) observe(row decision.Row, take func(*input, float64) bool) (renewed bool) {
 	at := 0
 	for i := range row {
 		if row[i].Kind != decision.Number {
@@ -243,7 +243,7 @@ func (e *encoder) observe(row decision.Row) (renewed bool) {
 		}
 		next, found := e.seek(at, row[i].Name)
 		if at = next; found {
-			renewed = e.inputs[at].observe(row[i].Num) || renewed
+			renewed = take(&e.inputs[at], row[i].Num) || renewed
 		}
 	}
 	return renewed
@@ -256,6 +256,25 @@ func (in *input) observe(x float64) bool {
 		return false
 	}
 	in.knots = slices.Sorted(slices.Values(in.sample.values))
+	return true
+}
+
+// observeDistinct takes a number into the sample unless it is there. It is for the numbers of
+// offers: their frequencies follow the model's own choices, and a fixed price must not fill the
+// sample before it changes. There may be few values, so the knots are also renewed when they do
+// not reach one: all values beyond the knots have the same rank.
+func (in *input) observeDistinct(x float64) bool {
+	s := in.sample
+	if s == nil || s.count >= lastRenewal {
+		return false
+	}
+	if !slices.Contains(s.values, x) && in.observe(x) {
+		return true
+	}
+	if n := len(in.knots); n > 0 && in.knots[0] <= x && x <= in.knots[n-1] || !slices.Contains(s.values, x) {
+		return false
+	}
+	in.knots = slices.Sorted(slices.Values(s.values))
 	return true
 }
 

@@ -241,6 +241,16 @@ async function experiment(api, rates, answers, values = [], startedAt, promoted 
   return { ids, id: e.id };
 }
 
+state("the winner of an ended test waits until it is the champion", async ({ page, api, says }) => {
+  const { id, ids } = await experiment(api, { Old: 10, New: 40 }, 300);
+  await api("PUT", `v1/experiments/${id}`, { status: "completed" });
+  await page.reload();
+  await says("today", /To decide\s+Cards\s+It has ended and Old is still the champion, so nobody gets the winner\. New is better/);
+  await api("POST", `v1/models/${ids[1]}/registry`, { status: "champion" });
+  await page.reload();
+  await says("today", /Nothing\. No alert is due/);
+});
+
 state("a harmful challenger next to an equal one needs somebody", async ({ page, api, says }) => {
   const { id, ids } = await experiment(api, { Old: 25, Bad: 5, Same: 25 }, 700);
   await api("POST", "v1/respond", { customerId: "one", offerId: "rare", outcome: "dismiss" });
@@ -342,9 +352,30 @@ state("an offer that is better in each channel is first, and values are compared
   await click("Compare by value");
   await says("", /not the price of a purchase/);
   await page.getByLabel("Value of a yes to poor").fill("50");
-  await says("", /800\.00/, /web 2\.0\s% of 900, earns 100\.00/);
+  await says("", /as shown 800\.00/, /web 2\.0\s% of 900, earns 100\.00/);
   await page.setViewportSize({ width: 390, height: 800 });
   await says("");
+});
+
+state("a mailing does not put the worst offer first, nor does it make the best earn less", async ({ page, api, says, click }) => {
+  const rows = [...[0, 1, 3].flatMap((ago) => [["best", "web", 200, 24, ago], ["fair", "web", 200, 16, ago], ["poor", "web", 200, 8, ago]]), ["poor", "mail", 1000, 1, 3], ["best", "mail", 1000, 3, 3]], now = Date.now();
+  for (const [offerId, channelId, n, rate, ago] of rows) {
+    await api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `${offerId}-${channelId}-${ago}-${i}`, offerId, channelId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(now - ago * 86400e3).toISOString() })) });
+  }
+  await page.reload();
+  await says("today", /best stands out above the average of its channels[^]*\nbest\s[^]*\nfair\s[^]*\npoor\s/);
+  await click("Compare by value");
+  for (const name of ["best", "fair"]) await page.getByLabel(`Value of a yes to ${name}`).fill("10");
+  await says("", /\s12\d\.\d\d\s+as shown 108\.75/, /\s8\d\.\d\d\s+as shown 160\.00/);
+});
+
+state("no offer stands out by the channel of the checkout", async ({ page, api, says }) => {
+  for (const [offerId, channelId, n, rate] of [["shoes", "web", 600, 10], ["shoes", "app", 300, 20], ["hats", "web", 100, 5], ["hats", "app", 800, 10]]) {
+    const of = (i) => ({ customerId: `${offerId}-${channelId}-${i}`, offerId }), all = Array.from({ length: n }, (_, i) => i);
+    await api("POST", "v1/respond/bulk", { outcomes: [...all.map((i) => ({ ...of(i), channelId, outcome: "impression" })), ...all.filter((i) => i % 100 < rate).map((i) => ({ ...of(i), channelId: "web", outcome: "convert" }))] });
+  }
+  await page.reload();
+  await says("today", /no offer stands out[^]*No yes is recorded in app\.[^]*\nshoes\s[^]*\nhats\s/);
 });
 
 state("channels without impressions, good days and new offers mislead nobody", async ({ page, api, says }) => {

@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, baseline, change, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, baseline, change, channelsToAsk, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -234,21 +234,25 @@ test("an offer without a yes, or without a no, does not differ from itself", () 
 });
 
 /** Makes reports of 14 days. `plan(offer, ago)` has the answers and the rate of each channel. */
-function tenant(random, plan) {
+function tenant(random, plan, ids = ["A", "B", "C"], recorded = (rows) => rows) {
   const yeses = (n, rate) => { // by the gaps between them
     let found = -1;
     for (let i = 0; i <= n; found++) i += rate ? 1 + Math.floor(Math.log(1 - random()) / Math.log(1 - rate)) : Infinity;
     return found;
   };
-  const ids = ["A", "B", "C"], rows = ids.flatMap((offerId) => Array.from({ length: 14 }, (_, ago) =>
-    Object.entries(plan(offerId, ago)).map(([channelId, [responses, rate]]) => ({ offerId, ago, channelId, responses, positives: yeses(responses, rate) }))).flat());
+  const everything = recorded(ids.flatMap((offerId) => Array.from({ length: 14 }, (_, ago) =>
+    Object.entries(plan(offerId, ago)).map(([channelId, [responses, rate]]) => ({ offerId, ago, channelId, responses, positives: yeses(responses, rate) }))).flat()));
   const channelsOf = (all) => [...new Set(all.map((r) => r.channelId))].map((channelId) => ({ channelId, ...sum(all.filter((r) => r.channelId === channelId)) }));
-  return (k) => {
+  const report = (k, rows) => {
     const of = (all) => {
       const now = all.filter((r) => r.ago < k), was = all.filter((r) => r.ago >= k && r.ago < 2 * k);
       return { ...sum(now), previous: sum(was), channels: channelsOf(now), previousChannels: channelsOf(was), days: Array.from({ length: k }, (_, ago) => sum(now.filter((r) => r.ago === ago))) };
     };
-    return { ...of(rows), total: sum(rows.filter((r) => r.ago < k)), data: ids.map((offerId) => ({ offerId, ...of(rows.filter((r) => r.offerId === offerId)) })), pagination: { total: 3, hasMore: false } };
+    return { ...of(rows), total: sum(rows.filter((r) => r.ago < k)), data: ids.map((offerId) => ({ offerId, ...of(rows.filter((r) => r.offerId === offerId)) })), pagination: { total: ids.length, hasMore: false } };
+  };
+  return (k) => {
+    const all = report(k, everything);
+    return k === 7 ? { ...all, ofChannels: channelsToAsk(all).map((channelId) => ({ channelId, ...report(k, everything.filter((r) => r.channelId === channelId)) })) } : all;
   };
 }
 
@@ -304,6 +308,76 @@ test("a change of the mix of channels is no loss of answers, and no offer wins b
   for (const name of ["control", "mailing", "mailingYesterday", "mailingLastWeek"]) assert.ok(harmless[name].A >= 80, name);
   for (const name of ["yeses", "yesesWithMailing", "noes"]) assert.ok(losses[name].fell >= 90, name);
   assert.ok(mostYeses.fell >= 30 && losses.yesesOfTheWeek.without >= 95 && losses.earlierNoes.noes >= 95 && overtaken.A <= 10 && onlyYeses.A <= 5);
+});
+
+/** Moves all yeses to one channel, as a checkout does that sends its own. The impressions stay where they were. */
+const checkout = (channelId) => (rows) => Object.values(rows.reduce((days, r) => ((days[r.offerId + r.ago] ??= []).push(r), days), {})).flatMap((day) => {
+  const { positives } = sum(day), shown = day.find((r) => r.channelId === channelId)?.responses ?? 0;
+  return [...day.filter((r) => r.channelId !== channelId).map((r) => ({ ...r, positives: 0 })), { ...day[0], channelId, responses: Math.max(shown, positives), positives }];
+});
+
+/** A shop by chance: 3 to 7 offers in 1 to 4 channels, with even or uneven mixes, good and bad days, days off, and mailings.
+ *  An offer's merit is the same in all channels. In half of the shops one is clearly the best: 1.4 times the next. */
+function anyShop(random, kind) {
+  const between = (a, b) => a * (b / a) ** random(), upTo = (n) => Math.floor(n * random()), seven = (f) => Array.from({ length: 7 }, f);
+  const ids = [..."ABCDEFG"].slice(0, 3 + upTo(5)), merits = Object.fromEntries(ids.map((id) => [id, between(0.55, 1.3)])), best = random() < 0.5 && ids[upTo(ids.length)];
+  if (best) merits[best] = 1.4 * Math.max(...ids.filter((id) => id !== best).map((id) => merits[id]));
+  const uneven = between(1, 5), swing = between(1, 1.6), days = seven(() => between(1 / swing, swing)), traffic = seven(() => between(0.7, 1.4));
+  const channels = ["web", "app", "store", "call"].slice(0, kind === "checkout" ? 2 + upTo(3) : 1 + upTo(4)).map((id) => {
+    const size = between(40, 250);
+    return { id, rate: between(0.03, 0.25), sizes: Object.fromEntries(ids.map((o) => [o, size * between(1 / uneven, uneven)])) };
+  });
+  const off = Object.fromEntries(ids.map((id) => [id, random() < 0.15 ? seven((_, d) => d > 0 && random() < 0.5) : []]));
+  const mailings = Array.from({ length: { plain: 0, checkout: upTo(2) }[kind] ?? 1 + upTo(3) }, () => {
+    const to = [ids[upTo(ids.length)], ...ids.filter(() => random() < 0.2)];
+    return { to, day: upTo(7), every: random() < 0.7 ? 7 : 14, size: between(1000, 8000) };
+  });
+  const mailRate = kind === "deadMailings" ? 0 : between(0.005, 0.04);
+  const report = tenant(random, (id, ago) => {
+    const rate = (r) => Math.min(r * merits[id] * days[ago % 7], 0.9), mails = mailings.reduce((n, m) => n + (m.to.includes(id) && ago % m.every === m.day ? Math.round(m.size) : 0), 0);
+    const usual = off[id][ago % 7] ? [] : channels.map((c) => [c.id, [Math.round(c.sizes[id] * traffic[ago % 7]), rate(c.rate)]]);
+    return { ...Object.fromEntries(usual), ...(mails && { mail: [mails, rate(mailRate)] }) };
+  }, ids, kind === "checkout" ? checkout("web") : undefined);
+  return { report, best, merits, mean: ids.reduce((n, id) => n + merits[id], 0) / ids.length };
+}
+
+/** The offer that the page names, and its first row. */
+function shown(report) {
+  const all = report(7), turn = change(withoutNew(all).days, all.previous).days, { rank } = baseline(all);
+  return { named: leader(all, report(2), turn ? report(turn) : undefined).winner?.offerId, first: all.data.reduce((a, b) => (rank(b) > rank(a) ? b : a)).offerId };
+}
+
+// The figures in docs/console.md are those of WEEKS=500.
+test("in any shop an offer below the average seldom leads, and a clear best one is found", (t) => {
+  const runs = Number(process.env.WEEKS ?? 40), random = generator(15), percent = (n, of) => Math.round((1000 * n) / of) / 10;
+  const got = Object.fromEntries(["plain", "mailings", "deadMailings", "checkout"].map((kind) => {
+    const weeks = Array.from({ length: runs }, () => { const { report, ...shop } = anyShop(random, kind); return { ...shop, ...shown(report) }; }), clear = weeks.filter((w) => w.best);
+    const poor = (as) => percent(weeks.filter((w) => w.merits[w[as]] < w.mean).length, runs), best = (as) => percent(clear.filter((w) => w[as] === w.best).length, clear.length);
+    return [kind, { poorNamed: poor("named"), poorFirst: poor("first"), bestNamed: best("named"), bestFirst: best("first") }];
+  }));
+  for (const [kind, figures] of Object.entries(got)) t.diagnostic(`${kind} ${JSON.stringify(figures)}`);
+  for (const [kind, [poorFirst, bestNamed, bestFirst]] of Object.entries({ plain: [2.5, 85, 95], mailings: [2.5, 80, 95], deadMailings: [10, 35, 80], checkout: [20, 10, 60] })) {
+    assert.ok(got[kind].poorNamed <= 2.5 && got[kind].poorFirst <= poorFirst && got[kind].bestNamed >= bestNamed && got[kind].bestFirst >= bestFirst, kind);
+  }
+});
+
+test("the worst offer does not lead by a newsletter, or by the channel of the checkout", (t) => {
+  const runs = Number(process.env.WEEKS ?? 10), random = generator(16), merits = { shoes: 1.3, bags: 1.15, coats: 1, hats: 1, socks: 0.55 };
+  const newsletter = (id, ago) => ({ web: [90, 0.07 * merits[id]], app: [50, 0.16 * merits[id]], store: [15, 0.3 * merits[id]], ...(id === "socks" && ago % 7 === 4 && { mail: [4000, 0.015 * merits[id]] }) });
+  const shop = { shoes: { web: [100, 0.1], app: [50, 0.2] }, bags: { web: [100, 0.06], app: [50, 0.12] }, hats: { web: [20, 0.05], app: [200, 0.1] } };
+  const weeks = (worst, ...of) => {
+    const all = Array.from({ length: runs }, () => shown(tenant(random, ...of))), percent = (f) => (100 * all.filter(f).length) / runs;
+    return { worstNamed: percent((w) => w.named === worst), worstFirst: percent((w) => w.first === worst), bestNamed: percent((w) => w.named === "shoes"), bestFirst: percent((w) => w.first === "shoes") };
+  };
+  const got = [weeks("socks", newsletter, Object.keys(merits)), weeks("hats", (id) => shop[id], Object.keys(shop), checkout("web"))];
+  t.diagnostic(JSON.stringify(got));
+  for (const { worstNamed, worstFirst, bestFirst } of got) assert.ok(worstNamed === 0 && worstFirst <= 10 && bestFirst >= 60);
+});
+
+test("an offer does not win against one that it never met, by beating a poor neighbour", () => {
+  const shop = { shoes: { web: [300, 0.16] }, bags: { web: [300, 0.1] }, warranty: { till: [300, 0.03] }, card: { till: [600, 0.005] } };
+  const report = tenant(generator(17), (id) => shop[id], Object.keys(shop)), { winner, rival } = leader(report(7), report(2));
+  assert.deepEqual([winner?.offerId, rival?.offerId], [undefined, "shoes"]);
 });
 
 test("a channel that has grown is named, and not one that has as many answers as before", () => {

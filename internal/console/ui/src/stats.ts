@@ -246,9 +246,12 @@ export function merit(offer: Count, expectedShare: number): number {
   return (offer.positives + prior) / (expectedShare * contacts(offer) + prior);
 }
 
-export interface Offer extends Periods { offerId: string; days?: Count[] }
-/** The answers of a week. Days come newest first; `data` has the first hundred offers. */
-export interface Week<T extends Offer> { total: Count; previous: Count; days: Count[]; channels?: Channel[]; previousChannels?: Channel[]; data: T[]; pagination: { total: number; hasMore: boolean } }
+export interface Offer extends Periods { offerId: string; categoryId?: string; days?: Count[] }
+/** The answers of a week. Days come newest first; `data` has the first hundred offers; `ofChannels` the reports of single channels. */
+export interface Week<T extends Offer> {
+  total: Count; previous: Count; days: Count[]; channels?: Channel[]; previousChannels?: Channel[]; data: T[]; pagination: { total: number; hasMore: boolean };
+  ofChannels?: (Week<Offer> & { channelId: string })[];
+}
 
 /** The answers to all offers of a report but some. */
 export const totalOf = (all: Week<Offer>, without: Offer[] = []): Periods =>
@@ -263,54 +266,101 @@ export function age(offer: Offer, all: Week<Offer>): number {
   return k && (own * before(all, k)) / whole >= 10 * (1 + before(offer, k)) ? k : 0;
 }
 
-/** The week's answers to some offers, or those that remain without them. */
-function pool(all: Week<Offer>, offers: Offer[], remain: boolean) {
-  const of = (whole: Count, parts: (o: Offer) => Count[]): Count => (remain ? minus(whole, offers.flatMap(parts)) : add(offers.flatMap(parts)));
-  return {
-    total: of(all.total, (o) => [o]), days: all.days.map((d, i) => of(d, (o) => o.days?.slice(i, i + 1) ?? [])),
-    channels: (all.channels ?? []).map((c) => ({ ...of(c, (o) => o.channels?.filter((own) => own.channelId === c.channelId) ?? []), channelId: c.channelId })),
-  };
-}
-
 /** The new offers, and what remains without them. Where nothing would remain, none is left out. */
 export function withoutNew<T extends Offer>(all: Week<T>) {
-  const fresh = all.data.filter((o) => age(o, all)), { total, days } = pool(all, fresh, true);
+  const fresh = all.data.filter((o) => age(o, all)), total = minus(all.total, fresh), days = all.days.map((d, i) => minus(d, fresh.flatMap((o) => o.days?.[i] ?? [])));
   return contacts(total) ? { fresh, total: { ...total, designEffect: all.total.designEffect }, days } : { fresh: [], total: all.total, days: all.days };
 }
 
+/** The channels whose own reports `baseline` needs: the ten largest. The others count as one on each day. */
+export const channelsToAsk = ({ channels = [] }: Week<Offer>): string[] =>
+  (comparable(channels) ? channels.filter((c) => c.channelId).sort((a, b) => reached(b) - reached(a)).slice(0, 10).map((c) => c.channelId).sort() : []);
+
+/** The channels with a real part of the contacts and no yes. Nobody says yes there, or their yeses are recorded under another
+ *  channel, such as that of the checkout. The counts cannot tell which. */
+export const withoutYes = ({ channels = [], total }: Week<Offer>): Channel[] =>
+  channels.filter((c) => c.channelId && !c.positives && contacts(c) > contacts(total) / 20 && contacts(c) * share(total) >= 5);
+
+/** A way to divide the week into strata, in which offers meet the same conditions: the counts of all offers, and those of one. */
+interface Strata { whole: Count[]; of: (o: Offer) => Count[] }
+
+function byChannels(all: Week<Offer>, channels: Channel[]): Strata {
+  const withRest = (whole: Count, parts: Count[]) => [...parts, minus(whole, parts)];
+  return { whole: withRest(all.total, channels), of: (o) => withRest(o, channels.map((c) => add(within(o, c.channelId)))) };
+}
+
+function byChannelsAndDays(all: Week<Offer>): Strata {
+  const reports = all.ofChannels ?? [], withRest = (days: Count[] = [], parts: Count[][]) =>
+    all.days.flatMap((_, d) => { const own = parts.map((p) => p[d] ?? add([])); return [...own, minus(days[d] ?? add([]), own)]; });
+  /** The report of a channel has a hundred offers. Another one is taken to have the same mix of channels on all its days. */
+  const spread = (o: Offer, c: Count) => (o.days ?? []).map((d) => ({ responses: (contacts(c) * contacts(d)) / contacts(o) || 0, positives: (c.positives * d.positives) / o.positives || 0 }));
+  const inReport = (o: Offer, r: (typeof reports)[number]) => r.data.find((l) => l.offerId === o.offerId && l.categoryId === o.categoryId)?.days ?? spread(o, add(within(o, r.channelId)));
+  return { whole: withRest(all.days, reports.map((r) => r.days)), of: (o) => withRest(o.days, reports.map((r) => inReport(o, r))) };
+}
+
+/** What is expected of an offer in some strata, by the answers `whole`, which include those to the `members`.
+ *  `mark` is the share of yes that all of them together have there. `merit` also allows for whom an offer met: it is that of the
+ *  model "share = rate of the stratum × merit of the offer", fitted by turns. So it is worth nothing to be alone in a mailing,
+ *  and little to beat a poor neighbour. */
+function reading(strata: Strata, whole: Count[], members: Offer[], mean: number) {
+  const sizes = whole.map(contacts), own = members.map((o) => strata.of(o).map(contacts)), dot = (a: number[], b: number[]) => a.reduce((sum, x, i) => sum + x * b[i], 0);
+  const rates = (merits: number[]) => whole.map((c, s) => {
+    const size = own.reduce((sum, n, i) => sum + n[s] * (merits[i] - 1), sizes[s]);
+    return sizes[s] && size > 0 ? Math.max(c.positives, 0) / size : mean;
+  });
+  const pooled = rates(members.map(() => 1));
+  let fitted = pooled;
+  for (let turn = 0; turn < 50; turn++) fitted = rates(members.map((o, i) => merit(o, dot(own[i], fitted) / contacts(o) || 0)));
+  // Without impressions of their own day, late yeses are contacts too. So days can have more contacts than their week.
+  const scale = mean / share(add(whole)) || 1;
+  return (o: Offer) => {
+    const n = own[members.indexOf(o)] ?? strata.of(o).map(contacts), size = n.reduce((sum, x) => sum + x), of = (rates: number[]) => (size ? (scale * dot(n, rates)) / size : mean);
+    return { mark: of(pooled), merit: merit(o, of(fitted)) };
+  };
+}
+
+/** The value between the least and the greatest of some that is nearest to `x`. */
+const nearest = (x: number, all: number[]): number => Math.min(Math.max(x, Math.min(...all)), Math.max(...all));
+
 /** What offers are compared with: `of` gives the share of yes that is expected of one, `mean` is the average.
- *  An offer is compared with those of its age, as a new one has not had all its answers yet; in its own channels; and on its own days.
+ *  An offer is compared with those of its age, as a new one has not had all its answers yet. The counts can be read in several
+ *  ways, and an offer is only as far from the average as all of them say:
+ *  - in its channels, on its days;
+ *  - in its channels, over the week: a yes without a known impression counts on its own day, which may be a later one;
+ *  - for each of the channels `unsure`, as if all yeses had come from there.
  *  The offers `without` seem to lose answers and are in no average. What happened to half of the offers or more is no fault of a feed. */
-export function baseline<T extends Offer>(all: Week<T>) {
+export function baseline<T extends Offer>(all: Week<T>, unsure = withoutYes(all)) {
   const suspects = all.data.filter((o) => suspect(o, together(all.data.length))), without = 2 * suspects.length < all.data.length ? suspects : [];
-  const ages = all.data.map((o) => age(o, all)), byChannel = comparable(all.channels ?? []);
-  const old = pool(all, all.data.filter((o, i) => ages[i] || without.includes(o)), true);
-  // The first hundred of more are the best, and no average of the new offers.
-  const pools = [old, ...all.days.map((_, d) => pool(all, all.data.filter((o, i) => ages[i] === d + 1 && !without.includes(o) && !all.pagination.hasMore), false))];
-  const mean = share(contacts(old.total) ? old.total : all.total) || 0;
-  /** What is expected of an offer by its channels in the whole week, and on its days. */
-  const both = (o: Offer): [number, number] => {
-    const { total, channels, days } = pools[age(o, all)];
-    if (!contacts(o) || !contacts(total)) return contacts(o) ? [share(o), share(o)] : [mean, mean];
-    const inWeek = byChannel ? expected(o, channels, share(total)) : share(total), own = o.days ?? [];
-    const yeses = own.reduce((sum, d, i) => sum + contacts(d) * share(contacts(days[i]) ? days[i] : total), 0);
-    return [inWeek, (inWeek * yeses) / contacts(add(own)) / share(add(days)) || inWeek];
+  const ages = new Map<Offer, number>(all.data.map((o) => [o, age(o, all)])), byChannel = comparable(all.channels ?? []);
+  const left = all.data.filter((o) => ages.get(o) || without.includes(o)), old = minus(all.total, left), mean = share(contacts(old) ? old : all.total) || 0;
+  const divisions = [byChannelsAndDays(all), byChannels(all, byChannel ? all.channels! : [])];
+  const ofAge = (days: number) => {
+    // The first hundred of more are the best, and no average of the new offers.
+    const members = all.data.filter((o) => ages.get(o) === days && !without.includes(o) && !(days && all.pagination.hasMore)), total = days ? add(members) : old;
+    const sum = (strata: Strata) => {
+      const parts = (days ? members : left).map(strata.of);
+      return strata.whole.map((c, s) => (days ? add : (of: Count[]) => minus(c, of))(parts.map((p) => p[s])));
+    };
+    if (!contacts(total)) return [(o: Offer) => ({ mark: share(o), merit: 1 })];
+    const from = (c: Channel) => (o: Offer) => {
+      const size = contacts(days ? add(members.flatMap((m) => within(m, c.channelId))) : minus(c, left.flatMap((m) => within(m, c.channelId))));
+      const mark = Math.min((total.positives * contacts(add(within(o, c.channelId)))) / size / contacts(o) || 0, 1);
+      return { mark, merit: merit(o, mark) };
+    };
+    return [...divisions.map((strata) => reading(strata, sum(strata), members, share(total))), ...unsure.map(from)];
   };
-  // Days alone would mislead too: a yes without a known impression counts on its own day, which may be a later one. So the nearer one holds.
-  const of = (o: Offer): number => [...both(o), share(o) || 0].sort((a, b) => a - b)[1];
-  /** An offer's merit. Where it has nearly all contacts of a channel, as after a mailing, it is that channel's average.
-   *  That says nothing of it, so a channel counts by the part that other offers have of it. */
-  const weighed = (o: Offer): number => {
-    const { total, channels } = pools[age(o, all)], own = o.channels ?? [];
-    const others = own.map((c) => Math.max(1 - contacts(c) / contacts(add(within({ ...total, channels }, c.channelId))), 0) || 0), most = Math.max(...others, 0);
-    if (!byChannel || !most || without.includes(o as T) || of(o) === share(o)) return merit(o, of(o));
-    const times = (c: Channel, k: number): Channel => ({ channelId: c.channelId, responses: k * contacts(c), positives: k * c.positives });
-    const parts = own.map((c, i) => times(c, others[i] / most)), counted = { ...add([...parts, minus(o, own)]), channels: parts, designEffect: o.designEffect };
-    return merit(counted, (expected(counted, channels, share(total)) * of(o)) / both(o)[0] || 0);
+  const known: ReturnType<typeof ofAge>[] = [];
+  const readings = (o: Offer) => {
+    const days = ages.get(o) ?? age(o, all);
+    return contacts(o) ? (known[days] ??= ofAge(days)).map((read) => read(o)) : [{ mark: mean, merit: 1 }];
   };
-  /** Of the offers between the two, those that do better on their days lead. */
-  const rank = (o: Offer): number => weighed(o) + merit(o, both(o)[1]) / 1000;
-  return { mean, without, byChannel, of, rank };
+  const of = (o: Offer): number => nearest(share(o) || 0, readings(o).map((r) => r.mark));
+  /** Of the offers between the first two readings, those that do better on their days lead. */
+  const recorded = (o: Offer): number => { const merits = readings(o).slice(0, 2).map((r) => r.merit); return nearest(1, merits) + (merits[0] - 1) / 1000; };
+  // Rows need an order also where channels are unsure. Channels that make offers more different than they are without them are likely wrong.
+  const plain = (o: Offer) => merit(o, mean), spread = (f: typeof plain) => all.data.reduce((sum, o) => sum + Math.log(f(o)) ** 2, 0);
+  const rank = unsure.length && spread(plain) < spread(recorded) ? plain : recorded;
+  return { mean, without, byChannel, unsure, of, rank };
 }
 
 /** The offers of a week whose yeses or noes have stopped in the `last` days. The share of a week hides that for days. */
@@ -344,17 +394,19 @@ function overtaken(offer: Offer, turn: Week<Offer>): boolean {
 
 /** The `winner` is the first offer that is surely above the average and whose figures are not in doubt. There is none if a `rival`
  *  may be better: else an offer would win because a better one was left out. `last` is the report since yesterday, `turn` that
- *  since the share has changed. */
-export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: Week<Offer>): { winner?: T; rival?: T } {
-  const base = baseline(all), z = together(all.pagination.total), fallen = falls(all, last);
+ *  since the share has changed. Where channels are `unsure`, the same offer must also win if they are as recorded. */
+export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: Week<Offer>, unsure = withoutYes(all)): { winner?: T; rival?: T } {
+  const base = baseline(all, unsure), z = together(all.pagination.total), fallen = falls(all, last);
   const ranks = new Map(all.data.map((o) => [o, base.rank(o)])), ranked = all.data.filter(contacts).sort((a, b) => ranks.get(b)! - ranks.get(a)!);
   const doubted = (o: T) => base.without.includes(o) || silent(o, all, last) || fallen.some((f) => f.offer === o) || !!lostNoes(o, o.days ?? [], z) || lifted(o, all).length > 0 || (!!turn && overtaken(o, turn));
-  const winner = all.pagination.total > 1 && ranked.find((o) => interval(o, z)[0] > base.of(o) && !doubted(o));
-  if (!winner) return {};
+  const winner = all.pagination.total > 1 && ranked.find((o) => interval(o, z)[0] > base.of(o) && ranks.get(o)! > 1 && !doubted(o));
+  if (!winner || (unsure.length && leader(all, last, turn, []).winner !== winner)) return {};
   const beats = (of: ByChannel) => { const pair = alike(of, winner); return pair ? share(pair[0]) >= share(pair[1]) : contacts(of) > 0; };
   const ahead = (o: T) => ranks.get(o)! > ranks.get(winner)!;
+  // Offers without a common channel cannot be compared: the winner may only have poorer neighbours.
+  const elsewhere = (o: T) => base.byChannel && share(o) > share(winner) && interval(o, z)[0] > base.of(o) && !alike(o, winner);
   // Lost yeses put an offer behind, so what it had before counts too. One that is ahead with fewer yeses may have been lucky.
   const before = (o: T) => [earlier(o), combined([o], last.data.filter((l) => l.offerId === o.offerId))];
-  const rival = ranked.find((o) => o !== winner && (doubted(o) ? ahead(o) || [o, ...before(o)].some(beats) : ahead(o) && o.positives >= winner.positives));
+  const rival = ranked.find((o) => o !== winner && (doubted(o) ? ahead(o) || [o, ...before(o)].some(beats) : (ahead(o) && o.positives >= winner.positives) || elsewhere(o)));
   return rival ? { rival } : { winner };
 }

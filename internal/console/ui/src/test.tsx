@@ -8,7 +8,7 @@ import { Promote, Undo } from "./model-actions";
 import { stopped } from "./models";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { conclusion, disagreement, ends, isOpen, openTest, resultsOf, takesPart, useNames, variantName, withoutValues } from "./verdict";
+import { conclusion, disagreement, ends, isOpen, openTest, resultsOf, takesPart, unused, useNames, variantName, withoutValues } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
 export const isOptimization = (id: string): boolean => /^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id);
@@ -67,10 +67,6 @@ function Stopped({ experiment: e }: { experiment: any }) {
     <div class="problem"><p><a href={`#/models/${m.modelId}`}>{m.name}</a> is {stopped(m)}, so {m.modelId === e.championModelId ? "its customers get an error and no score" : "its customers get the champion. That spoils the test while it runs"}.</p></div>
   ))}</div>;
 }
-
-/** Whether a test has ended with a better challenger, and the champion has stayed. */
-const unused = (e: any, verdict: any, family: any): boolean =>
-  e.status === "completed" && !!verdict?.winner && verdict.winner.modelId !== e.championModelId && family?.champion?.modelId === e.championModelId;
 
 /** Whether a test has ended, and its family has neither a champion nor another open test. */
 function useUnanswered(e: any, family: any): boolean {

@@ -1,15 +1,15 @@
 // What works, and what needs somebody?
 import { h, Fragment } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { due, grouped, said, snoozed, Snooze, told } from "./alerts";
 import { base, useGet, useGets } from "./api";
 import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { age, alike, baseline, change, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastQuietDays, lifted, lostNoes, moved, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count } from "./stats";
+import { age, alike, baseline, change, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastQuietDays, lifted, lostNoes, moved, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count } from "./stats";
 import { stopped, worst } from "./models";
-import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, resultsOf, resultsOfOptimization, type Conclusion } from "./verdict";
+import { actsAsChampion, challenges, conclusion, ends, finding, latest, mostResults, openTest, resultsOf, resultsOfOptimization, unused, type Conclusion } from "./verdict";
 
 interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number; doubts?: Doubts }
 interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
@@ -42,9 +42,18 @@ function useTurn(all?: Offers) {
   return { turn, offers: useGet<Offers>(turn?.days ? `v1/offers?days=${turn.days}&limit=100&order=responses&details=true` : null).data };
 }
 
+/** The week with the reports of its channels: only those have the days of each channel. */
+function useWeek() {
+  const report = useGet<Offers>(week), all = report.data, ids = all ? channelsToAsk(all) : [];
+  const parts = useGets<Offers>(ids.map((id) => `${week}&order=responses&channelId=${encodeURIComponent(id)}`)), failed = [report, ...parts].find((r) => r.error);
+  const data = useMemo(() => (all && parts.every((p) => p.data) ? { ...all, ofChannels: parts.map((p, i) => ({ ...p.data!, channelId: ids[i] })) } : undefined), [all, ...parts.map((p) => p.data)]);
+  const kept = useRef(data); // while the report of a new channel loads
+  return { data: (kept.current = data ?? kept.current), failed };
+}
+
 /** The offer that stands out; nothing until all reports are there that could put it in doubt. */
 function useLeader() {
-  const all = useGet<Offers>(week).data, last = useGet<Offers>(sinceYesterday).data, { turn, offers } = useTurn(all);
+  const all = useWeek().data, last = useGet<Offers>(sinceYesterday).data, { turn, offers } = useTurn(all);
   return useMemo(() => (all && last && (offers || !turn!.days) ? leader(all, last, offers) : undefined), [all, last, offers]);
 }
 
@@ -154,14 +163,14 @@ const orders: [string, string][] = [["best", "accepted most, allowing for chance
 /** Offers by how often they are accepted. Colour is for what chance does not explain. */
 function Works() {
   const [order, setOrder] = useState("best");
-  const offers = useGet<Offers>(order === "best" ? week : `${week}&order=${order}`), first = useGet<Offers>(week).data, lead = useLeader(), yeses = useYeses();
+  const offers = useGet<Offers>(order === "best" ? week : `${week}&order=${order}`), { data: first, failed } = useWeek(), lead = useLeader(), yeses = useYeses();
   const [last, setLast] = useState<Offers>(); // while another order loads
   const [values, setValues] = useState<Values>();
   const shown = offers.data ?? last;
   useEffect(() => { if (offers.data) setLast(offers.data); }, [offers.data]);
-  const base = useMemo(() => shown && baseline(first ?? shown), [first ?? shown]);
-  if (!shown || !base) return offers.error ? <Problem error={offers.error} again={offers.again} /> : <Waiting rows={8} />;
-  const { mean, without, byChannel } = base;
+  const base = useMemo(() => first && baseline(first), [first]), problem = offers.error ? offers : failed;
+  if (!shown || !base) return problem ? <Problem error={problem.error!} again={problem.again} /> : <Waiting rows={8} />;
+  const { mean, without, byChannel, unsure } = base;
   // An offer with few answers has a range so wide that it would press the others together.
   const max = Math.min(niceMax(Math.max(...shown.data.map((o) => (contacts(o) >= 30 ? Math.max(range(o, shown)[1], base.of(o)) : o.rate ?? 0)), mean * 1.5)), 1);
   const verdict = lead?.winner ? `${lead.winner.name} stands out above the average${byChannel ? " of its channels" : ""}`
@@ -172,6 +181,8 @@ function Works() {
         <h2>What works <small>{verdict}</small></h2>
         {shown.data.length > 8 && <label class="inline">Order <select value={order} onChange={(e) => setOrder(e.currentTarget.value)}>{orders.map(([id, name]) => <option value={id}>{byChannel ? name.replace("chance", "chance and channel") : name}</option>)}</select></label>}
       </div>
+      {unsure.length > 0 && <p class="why">No yes is recorded in {list(unsure.map(channelName))}. Either nobody says yes there, or those yeses are recorded under another channel, such as that of the checkout.
+        An offer stands out only if it does in both cases, and the order is not sure. Send each yes with the channel where the offer was shown.</p>}
       <p class="why">This counts yeses, not what they are worth: an offer with fewer yeses may earn more.{" "}
         {!values && <button type="button" class="link" onClick={() => setValues(new Map())}>Compare by value</button>}</p>
       {yeses.length > 0 && <p class="why">Each of {list(yeses)} is a yes.{values && " So enter what such a yes brings on average, not the price of a purchase."}
@@ -192,7 +203,7 @@ function Works() {
       {byChannel && <p class="quiet">Each offer is compared with the average of the channels where it was shown: the thin mark. So a lower share can be the better one.</p>}
       <p class="quiet">The comparison allows for the days on which an offer ran. A new offer is compared only with those that began on the same day.{shown.pagination.hasMore && " The order holds within each hundred rows."}</p>
       {!byChannel && shown.channels?.[1] && <p class="quiet">Channels are not compared: yeses and noes seem to be recorded in different ones. Send the same channel with a ranking and with all its outcomes.</p>}
-      {values && <p class="quiet">Enter what a yes is worth to you; it is not stored. An offer earns that times its share of yes, per 100 customers who answered or saw it.{byChannel && " Compare offers within one channel."}</p>}
+      {values && <p class="quiet">Enter what a yes is worth to you; it is not stored. An offer earns that times its share of yes, per 100 customers who answered or saw it.{byChannel && " The large figure is an estimate for the same mix of channels for all offers. Below it is what the offer earns where it was shown."}</p>}
       {without.length > 0 && <p class="quiet">The average leaves out {list(without.map((o) => o.name))}: there are no noes, or the share is far from last week's in the same channels. Check that all answers arrive.</p>}
       <p class="quiet">The ranges are wider where the same customers answer again and again.</p>
     </section>
@@ -222,7 +233,7 @@ function Rows(props: RowsProps) {
             <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, compared with ${pct(base.of(o))}`}</span></td>
           {values && <Fragment>
             <td class="n"><input type="number" step="any" min="0" aria-label={`Value of a yes to ${o.name}`} value={values.get(o.offerId) ?? ""} onInput={(e) => setValues(new Map(values).set(o.offerId, e.currentTarget.value))} /></td>
-            <td class="n strong">{o.rate != null && worth(o) != null ? <Fragment>{amount(o.rate * worth(o)!)}<small class="below">{range(o, offers).map((r) => amount(r * worth(o)!)).join(" to ")}</small></Fragment> : "–"}</td>
+            <td class="n strong">{o.rate != null && worth(o) != null ? <Earns of={o} all={offers} base={base} worth={worth(o)!} /> : "–"}</td>
           </Fragment>}
           <td class="n wide">{toLastWeek(o, offers)}</td>
         </tr>
@@ -230,6 +241,13 @@ function Rows(props: RowsProps) {
       {next.data ? <Rows {...props} offers={next.data} /> : offers.pagination.hasMore && <tr><td colSpan={values ? 8 : 6}><button type="button" onClick={() => setMore(true)}>Show 100 more of {num(offers.pagination.total)}</button></td></tr>}
     </Fragment>
   );
+}
+
+/** With several channels the large figure is for the same mix of them. A new offer is not compared with the others, so it has none. */
+function Earns({ of, all, base, worth }: { of: Offer; all: Offers; base: Baseline; worth: number }) {
+  const asShown = amount(of.rate! * worth), chance = <small class="below">{range(of, all).map((r) => amount(r * worth)).join(" to ")}</small>;
+  if (!base.byChannel) return <Fragment>{asShown}{chance}</Fragment>;
+  return <Fragment>{age(of, all) ? "–" : amount(Math.min(base.rank(of) * base.mean, 1) * worth)}<small class="below">as shown {asShown}</small>{chance}</Fragment>;
 }
 
 /** An offer in its largest channels. A share of fewer than 30 would mislead without its range. */
@@ -271,7 +289,8 @@ function Needs() {
   const experiments = useGet<any[]>("+v1/experiments");
   const jobs = useGet("v1/jobs?limit=100");
   const models = useGet("v1/monitoring?days=1"), optimizations = useGet("v2/optimizations?limit=100");
-  const open = ["active", "paused"].flatMap((status) => (experiments.data ?? []).filter((e) => e.status === status)), checked = open.slice(0, mostResults);
+  const open = ["active", "paused"].flatMap((status) => (experiments.data ?? []).filter((e) => e.status === status));
+  const checked = [...open, ...(families.data ?? []).flatMap((f) => justEnded(f, experiments.data ?? []))].slice(0, mostResults);
   const live: any[] = (optimizations.data?.optimizations ?? []).filter((o: any) => o.status === "live");
   const lifts = useGets(live.slice(0, mostResults).map((o) => resultsOfOptimization(o.id)));
   const results = useGets(checked.map((e) => resultsOf(e.id)));
@@ -284,7 +303,7 @@ function Needs() {
   const names = new Map<string, string>(members.map((m) => [m.modelId, members.some((o) => o.name === m.name && o.modelId !== m.modelId) ? `${m.name} (${m.family})` : m.name]));
   const later = (alerts.data ?? []).filter((a) => !due(a));
   needs.push(...grouped((alerts.data ?? []).filter(due)).map((found) => ofAlerts(found, names)));
-  needs.push(...checked.flatMap((e, i) => ofExperiment(e, results[i].data && conclusion(e, results[i].data, names))));
+  needs.push(...checked.flatMap((e, i) => ofExperiment(e, results[i].data && conclusion(e, results[i].data, names), families.data?.find((f) => f.family === e.family))));
   needs.push(...live.flatMap((o, i) => ofOptimization(o, lifts[i]?.data)), ...(models.data?.data ?? []).flatMap((m: any) => ofModel(m, experiments.data ?? [])));
   needs.push(...(families.data ?? []).flatMap((f) => ofFamily(f, experiments.data ?? [])));
   needs.push(...failures(jobs.data?.data ?? []).map((j) => ofFailure(j, names, optimizations.data?.optimizations ?? [])));
@@ -342,9 +361,16 @@ function ofAlerts(alerts: any[], names: Map<string, string>): Need {
   return { ...need, title: first.family, text: `${each.length > 3 ? plural(each.length, "model") : list(each.map(name))}: ${text}.${same ? "" : ` The figures are of ${name(first)}.`}`, action: "See a model" };
 }
 
+/** The last test of a family, if it has ended within a week and its champion has stayed. */
+function justEnded(f: any, experiments: any[]): any[] {
+  const e = latest(experiments.filter((x) => x.family === f.family));
+  return e?.status === "completed" && days(e.endedAt) < 7 && f.champion?.modelId === e.championModelId ? [e] : [];
+}
+
 /** A paused test harms nobody and its days do not matter, but its winner waits. */
-function ofExperiment(e: any, v?: Conclusion): Need[] {
+function ofExperiment(e: any, v: Conclusion | undefined, family: any): Need[] {
   const need = { title: e.name, text: v ? `${v.answer}. ${v.text}` : "Its planned days are over.", link: `#/tests/${e.id}`, action: "Decide" };
+  if (e.status === "completed") return unused(e, v, family) ? [{ ...need, mark: "decide", text: `It has ended and ${family.champion.name} is still the champion, so nobody gets the winner. ${need.text}` }] : [];
   if (e.status === "paused") return v?.decided ? [{ ...need, mark: "decide", text: `It is paused, so everybody gets the champion. ${need.text}` }] : [];
   return v?.decided || v?.broken || v?.harmful || Date.now() >= ends(e) ? [{ ...need, mark: v?.harmful ? "warning" : "decide" }] : [];
 }

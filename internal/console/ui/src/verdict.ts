@@ -23,6 +23,10 @@ export const isOpen = (e: any): boolean => e.status === "active" || e.status ===
 /** Of the tests that have started, the last one. */
 export const latest = (tests: any[]): any => tests.filter((e) => e.startedAt).sort((a, b) => b.startedAt.localeCompare(a.startedAt))[0];
 
+/** Whether a test has ended with a better challenger, and the champion has stayed. */
+export const unused = (e: any, verdict: any, family: any): boolean =>
+  e.status === "completed" && !!verdict?.winner && verdict.winner.modelId !== e.championModelId && family?.champion?.modelId === e.championModelId;
+
 /** The days say when the last answer came. */
 export const resultsOf = (id: string): string => `v1/experiments/${encodeURIComponent(id)}/results?by=day`;
 

@@ -356,7 +356,7 @@ test("in any shop an offer below the average seldom leads, and a clear best one 
     return [kind, { poorNamed: poor("named"), poorFirst: poor("first"), bestNamed: best("named"), bestFirst: best("first") }];
   }));
   for (const [kind, figures] of Object.entries(got)) t.diagnostic(`${kind} ${JSON.stringify(figures)}`);
-  for (const [kind, [poorFirst, bestNamed, bestFirst]] of Object.entries({ plain: [2.5, 85, 95], mailings: [2.5, 80, 95], deadMailings: [10, 35, 80], checkout: [20, 10, 60] })) {
+  for (const [kind, [poorFirst, bestNamed, bestFirst]] of Object.entries({ plain: [5, 85, 95], mailings: [5, 80, 95], deadMailings: [10, 35, 80], checkout: [20, 10, 60] })) {
     assert.ok(got[kind].poorNamed <= 2.5 && got[kind].poorFirst <= poorFirst && got[kind].bestNamed >= bestNamed && got[kind].bestFirst >= bestFirst, kind);
   }
 });

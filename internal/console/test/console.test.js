@@ -220,7 +220,7 @@ visit("without an answer of the node it says since when", { expected: /Failed to
   await page.context().setOffline(true);
   await page.getByText(/The node does not answer since \d\d:\d\d UTC/).waitFor();
   await page.context().setOffline(false);
-  await page.getByText("The node does not answer").waitFor({ state: "detached" });
+  await page.getByText("The node does not answer").first().waitFor({ state: "detached" });
 });
 
 visit("a colleague's link to another tenant says so", { hash: "tests/exp_0000000000000000", role: "", expected: /404/ }, async (page) => {

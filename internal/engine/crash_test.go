@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math"
 	"os"
@@ -138,6 +139,29 @@ func TestTrainingLeavesOutAnswersAfterACrash(t *testing.T) {
 		late = append(late, o)
 	}
 	n.record(late...)
+	n.Outcomes.RecordSilence(n.ctx, now())
+	n.wantOnlyNewRows(m, now()+3000)
+}
+
+// In an outage a node ranks on and records no silence. After a crash in it, clients repeat their answers
+// more than a reward window after the last silence.
+func TestTrainingAfterACrashInAnOutage(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, quick).naming(true)
+	m := n.model("m", decision.ContextualBandit)
+	n.stop()
+	stalled := binary.LittleEndian.AppendUint64(nil, uint64(now()-2*learn.DefaultRewardWindow))
+	if err := os.WriteFile(filepath.Join(n.dir, "pending.progress"), append(stalled, 0), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n = start(t, n.dir, n.options...).naming(true)
+	var repeated []machine.OutcomeInput
+	for i := range 30 {
+		o := outcome("accept", fmt.Sprint("c", i), travel.ID)
+		o.DecisionID, o.ModelID = n.decisionID(), m.ID
+		repeated = append(repeated, o)
+	}
+	n.record(repeated...)
 	n.Outcomes.RecordSilence(n.ctx, now())
 	n.wantOnlyNewRows(m, now()+3000)
 }

@@ -48,7 +48,9 @@ func (c *Core) Absent() (all []loss.Loss) {
 	l := c.lastLook()
 	for _, member := range slices.Sorted(maps.Keys(l.Seen)) {
 		if l.At-l.Seen[member] >= MinAbsence {
-			all = append(all, l.lossOf(member, l.At))
+			lost := l.lossOf(member, l.At)
+			lost.Reported = l.At // a node that is cut off decides on
+			all = append(all, lost)
 		}
 	}
 	return all

@@ -95,6 +95,9 @@ func (s *Outcomes) reportLoss(ctx context.Context, node string, through, started
 		return false
 	}
 	lost := loss.Loss{Node: decision.NodeNumber(node), Through: through, Started: started}
+	if s.Level() >= command.LevelOutage {
+		lost.Reported = decision.Time(s.Node.Now())
+	}
 	if _, _, err := core.Do[machine.Nothing](ctx, s.Core, &command.Header{Kind: loss.KindReport}, lost); err != nil {
 		s.Log.Debug().Err(err).Msg("the loss of decisions waits to be recorded")
 		return false

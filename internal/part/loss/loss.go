@@ -39,6 +39,9 @@ type Loss struct {
 	// Outage is set if the node kept its decisions, and took no writes for so long from Started on. Then it
 	// is answers that are missing. The decisions of that time itself have decision.Outcome.InOutage.
 	Outage decision.Time `json:"outage,omitempty" since:"15"`
+	// Reported is when the node, or the leader, could write the report; 0: not known. A node that takes no writes
+	// decides on while Through stands still, and clients repeat their answers until writes are back.
+	Reported decision.Time `json:"reported,omitempty" since:"15"`
 }
 
 // outageReach is how many times its own length an outage reaches back. Answers get rarer with time, so
@@ -90,7 +93,7 @@ func Has(all []Loss, o *decision.Outcome, window decision.Time) bool {
 // for outcomes without their decision: a client's id does not show where and when that was made.
 func Follows(all []Loss, at, window decision.Time) bool {
 	return slices.ContainsFunc(all, func(l Loss) bool {
-		return l.Outage == 0 && at > l.Through && at <= min(l.Through+Lag, l.Started)+window
+		return l.Outage == 0 && at > l.Through && at <= max(min(l.Through+Lag, l.Started), l.Reported)+window
 	})
 }
 
@@ -115,8 +118,16 @@ func of(all []Loss, tenantID string) []Loss {
 	return slices.DeleteFunc(slices.Clone(all), func(l Loss) bool { return l.TenantID != "" && l.TenantID != tenantID })
 }
 
+// has reports whether the loss is known. It may be reported more than once, and by several nodes.
+func (s *List) has(l Loss) bool {
+	return slices.ContainsFunc(s.all, func(known Loss) bool {
+		known.Reported = l.Reported
+		return known == l
+	})
+}
+
 func (s *List) add(l Loss) {
-	if !slices.Contains(s.all, l) {
+	if !s.has(l) {
 		s.all = append(slices.Clone(s.all[max(len(s.all)+1-maxLosses, 0):]), l)
 	}
 }
@@ -127,7 +138,7 @@ func (s *List) Name() string { return "losses" }
 // Commands implements part.Part.
 func (s *List) Commands() []part.Command {
 	report := func(e *part.Entry, l Loss) (part.Nothing, error) {
-		if l.Outage == 0 && !slices.Contains(s.all, l) {
+		if l.Outage == 0 && !s.has(l) {
 			e.Machine.LoseSilence(l.Through, l.TenantID, "")
 		}
 		s.add(l)

@@ -57,6 +57,21 @@ func TestHowFarAnOutageReachesBack(t *testing.T) {
 	}
 }
 
+// Answers follow a loss until a window after its report. A second report of it changes nothing.
+func TestWhatFollowsALoss(t *testing.T) {
+	const window = 10_000
+	for reported, last := range map[decision.Time]decision.Time{0: 112_000, 150_000: 160_000} {
+		s := New()
+		s.add(Loss{Through: 100_000, Started: 120_000, Reported: reported})
+		s.add(Loss{Through: 100_000, Started: 120_000, Reported: 200_000})
+		for at, want := range map[decision.Time]bool{100_000: false, 100_001: true, last: true, last + 1: false} {
+			if got := Follows(s.all, at, window); got != want {
+				t.Errorf("got %v at %d for %+v", got, at, s.all)
+			}
+		}
+	}
+}
+
 // What was restored can be used, and captured again.
 func FuzzRestore(f *testing.F) {
 	seed, err := json.Marshal([]Loss{{TenantID: "a"}, {TenantID: "b"}})

@@ -23,7 +23,9 @@ func TestAnOutageOfWritesKeepsRatesTrue(t *testing.T) {
 		{name: "clients give up", length: 20_000, counted: 200, trained: 100},
 		{name: "clients retry", length: 20_000, retry: true, counted: 200, trained: 100},
 		{name: "restart", length: 20_000, retry: true, restart: true, counted: 200, trained: 100},
-		{name: "answers reach other nodes", length: 20_000, elsewhere: true, counted: 300, trained: 300},
+		{name: "all answers reach other nodes", length: 20_000, elsewhere: 30, counted: 200, trained: 100},
+		{name: "one answer reaches another node", length: 20_000, elsewhere: 1, counted: 200, trained: 100},
+		{name: "one slow answer is rejoined", length: 20_000, slow: 1, counted: 200, trained: 100},
 		{name: "change of leader", length: 5000, retry: true, counted: 300, trained: 300},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -34,10 +36,11 @@ func TestAnOutageOfWritesKeepsRatesTrue(t *testing.T) {
 }
 
 type outageCase struct {
-	name                      string
-	length                    decision.Time
-	retry, restart, elsewhere bool
-	counted, trained          uint64 // decisions
+	name             string
+	length           decision.Time
+	retry, restart   bool
+	elsewhere, slow  int    // answers that another node records in the outage, and after it
+	counted, trained uint64 // decisions
 }
 
 func (c outageCase) test(t *testing.T, clientIDs bool) {
@@ -63,8 +66,8 @@ func (c outageCase) test(t *testing.T, clientIDs bool) {
 	watch.Look(Moment{At: began}, true)
 	refused := decide(began + 2000)
 	watch.Look(Moment{At: ended}, false)
-	if c.elsewhere {
-		n.recordUnjoined(refused...)
+	if c.elsewhere > 0 {
+		n.recordUnjoined(refused[:c.elsewhere]...)
 	}
 	if c.restart {
 		n = n.restart(t).naming(clientIDs)
@@ -74,6 +77,9 @@ func (c outageCase) test(t *testing.T, clientIDs bool) {
 	}
 	if c.retry {
 		n.record(refused...)
+	}
+	if c.slow > 0 {
+		n.recordUnjoined(refused[:c.slow]...)
 	}
 	n.record(decide(ended + 2000)...)
 	later := now() + 2*learn.DefaultRewardWindow
@@ -98,6 +104,11 @@ func (c outageCase) test(t *testing.T, clientIDs bool) {
 	wantMean("the model", c.counted)
 	v := n.resultsAt(x.ID, later).Variants[0]
 	want("experiment", v.Positives, v.Samples)
+	var yes, all uint64
+	for _, d := range n.Experiments.ResultsByDay(n.tenant, x.ID) {
+		yes, all = yes+d.Variants[0].Positives, all+d.Variants[0].Samples
+	}
+	want("experiment by day", yes, all)
 	total := must(n.Monitoring.Offers(n.tenant, offers.Query{Days: 7}, core.Page{Limit: 1}, later)).Report.Total
 	want("offers", total.Positives, total.Responses)
 	monitored := must(n.Monitoring.Report(n.tenant, m.ID, 7, later)).Total
@@ -107,6 +118,26 @@ func (c outageCase) test(t *testing.T, clientIDs bool) {
 		t.Errorf("a training has %d rows, want %d", rows, c.trained)
 	}
 	wantMean("the trained model", c.trained)
+}
+
+// Clients write what an outage refused to a file. Its import at another node must not count without the silence.
+func TestAnImportOfTheAnswersOfAnOutage(t *testing.T) {
+	t.Parallel()
+	lead, others := leader(t, trio(t))
+	n := others[0].naming(true)
+	m := lead.model("m", decision.ThompsonBandit, "learningConfig", `{"reward":{"silence":"negative"}}`)
+	x := lead.experiment(definition("e", "active", m.ID, 100, lead.model("other", decision.ThompsonBandit, "family", `"`+m.Family+`"`).ID, 0))
+	if err := n.Barrier(n.ctx); err != nil {
+		t.Fatal(err)
+	}
+	n.local.pending.BeginOutage(now())
+	o := outcome("accept", "c", travel.ID)
+	o.DecisionID, o.ModelID, o.Attributes, o.ImportID = n.decisionID(), m.ID, number("age", 38), "refused"
+	n.answer(scoring.Request{Family: m.Family, DecisionID: o.DecisionID, CustomerID: o.CustomerID, Offers: []scoring.Offer{travel}})
+	lead.record(o)
+	if v := lead.resultsAt(x.ID, now()+2*learn.DefaultRewardWindow).Variants[0]; v.Samples != 0 {
+		t.Errorf("the experiment has %d successes of %d, want none", v.Positives, v.Samples)
+	}
 }
 
 // A window that ended in an outage stays open for as long again, so a repeated outcome finds its decision.

@@ -66,7 +66,7 @@ func (m *Machine) uncount(ctx *entryContext, t *tenantRuntime, o *decision.Outco
 		_, answers = monitor.Response(mr.spec, o, level)
 	}
 	if answers && mr != nil && monitor.CountsSilence(mr.spec, level) {
-		m.Monitor.Unrespond(mr.TenantID, mr.ID, decision.Time(silence.At), ctx.at)
+		m.Monitor.Unrespond(mr.TenantID, mr.ID, decision.Time(silence.At), ctx.at, false)
 	}
 }
 

@@ -3,10 +3,12 @@ package machine
 import (
 	"slices"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/idempotency"
 	"github.com/praetor-engine/praetor/internal/labels"
+	"github.com/praetor-engine/praetor/internal/monitor"
 	"github.com/praetor-engine/praetor/internal/offers"
 	"github.com/praetor-engine/praetor/internal/pending"
 	"github.com/praetor-engine/praetor/internal/wire"
@@ -105,6 +107,16 @@ func (m *Machine) rejoin(ctx *entryContext, t *tenantRuntime, o *decision.Outcom
 	first := m.Labels.Rejoin(t.Ordinal, o, ctx.at, level)
 	if first {
 		m.Offers.Undo(t.ID, &recorded, impression, level)
+		if mr := t.models[recorded.ModelID]; mr != nil && o.InOutage { // its silence will not count
+			if positive, ok := monitor.Response(mr.spec, &recorded, level); ok {
+				m.Monitor.Unrespond(t.ID, mr.ID, decision.Time(o.At), ctx.at, positive)
+			}
+		}
+		if o.InOutage && catalogue.Labels(&recorded) && o.ImportID == "" { // the undo of an import does this
+			m.Catalogue.EachTrial(t.ID, &recorded, func(experimentID, variant string) {
+				m.Trials.Unanswer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At))
+			})
+		}
 	} else if recorded.Family == "" {
 		o.Earlier = nil // they may be those of another family
 	}

@@ -161,11 +161,16 @@ func (b *Store) Late(tenant, model string, now decision.Time) {
 	b.day(b.life(tenant, model, now), DateOf(now), now).Late++
 }
 
-// Unrespond takes back a response that was not positive.
-func (b *Store) Unrespond(tenant, model string, at, now decision.Time) {
+// Unrespond takes back a response.
+func (b *Store) Unrespond(tenant, model string, at, now decision.Time, positive bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if d := b.day(b.life(tenant, model, now), DateOf(at), now); d != nil && d.Responses > d.Positives {
+	switch d := b.day(b.life(tenant, model, now), DateOf(at), now); {
+	case d == nil:
+	case positive && d.Positives > 0:
+		d.Responses--
+		d.Positives--
+	case !positive && d.Responses > d.Positives:
 		d.Responses--
 	}
 }

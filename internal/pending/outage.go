@@ -2,7 +2,6 @@ package pending
 
 import (
 	"encoding/binary"
-	"math"
 	"os"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -14,7 +13,7 @@ import (
 // BeginOutage marks the decisions that were made since a steady time, and all new ones until EndOutage.
 func (s *Store) BeginOutage(since decision.Time) {
 	s.flags.Store(flagOutage)
-	s.eachSince(since, func(_ *view, flags *byte) {
+	s.eachSince(since, func(flags *byte) {
 		if *flags&(flagLabeled|flagCounted) == 0 {
 			*flags |= flagOutage
 		}
@@ -24,26 +23,9 @@ func (s *Store) BeginOutage(since decision.Time) {
 // EndOutage ends the marking of new decisions.
 func (s *Store) EndOutage() { s.flags.Store(0) }
 
-// Reached says that the answer to a marked decision reached another node in the outage. So the clients of
-// its family found their way from then on, and it and the later decisions lose their mark.
-func (s *Store) Reached(m *Match) {
-	since := decision.Time(math.MaxInt64)
-	s.mark(m.Tenant, m.TenantID, m.ID, func(v view, _ *byte) {
-		if v.family() == m.Family {
-			since = v.steady()
-		}
-	})
-	s.eachSince(since, func(v *view, flags *byte) {
-		if v.tenant == m.Tenant && v.family() == m.Family {
-			*flags &^= flagOutage
-		}
-	})
-	m.InOutage = false
-}
-
 // eachSince has f change the flags of the decisions that were made since a steady time. It reads the
 // newest chunks only: rankings wait for the lock.
-func (s *Store) eachSince(since decision.Time, f func(v *view, flags *byte)) {
+func (s *Store) eachSince(since decision.Time, f func(flags *byte)) {
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.mu.Lock()
@@ -57,14 +39,14 @@ func (s *Store) eachSince(since decision.Time, f func(v *view, flags *byte)) {
 }
 
 // eachSince reports whether the chunk has older decisions too.
-func (c *chunk) eachSince(since decision.Time, f func(v *view, flags *byte)) (older bool) {
+func (c *chunk) eachSince(since decision.Time, f func(flags *byte)) (older bool) {
 	for at := c.next; at < len(c.data); {
 		part, from, to := c.head(at)
 		if !part {
 			if v := viewOf(c, at); v.steady() < since {
 				older = true
 			} else {
-				f(&v, &c.data[from])
+				f(&c.data[from])
 			}
 		}
 		at = to

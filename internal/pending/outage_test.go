@@ -26,22 +26,21 @@ func TestAnOutageMarksItsDecisions(t *testing.T) {
 		s.Remember(d)
 		asked = append(asked, Question{ID: d.ID})
 	}
-	want := func(what string, s *Store, until int) []Match {
+	want := func(what string, s *Store) {
 		t.Helper()
 		answer, _ := s.Answer(string(AppendQuestions(nil, d.Tenant, d.TenantID, asked)))
 		all, err := ReadAnswer(string(answer), len(asked))
 		for i, m := range all {
-			if err != nil || m.ID == "" || m.InOutage != (i >= 50 && i < until) {
+			if err != nil || m.ID == "" || m.InOutage != (i >= 50 && i < 250) {
 				t.Fatalf("%s: decision %d is %+v, %v", what, i, m, err)
 			}
 		}
-		return all
 	}
 	for range 20 { // outcomes that are refused again and again
 		s.Seek(d.Tenant, d.TenantID, &asked[0])
 		s.Seek(d.Tenant, d.TenantID, &asked[50])
 	}
-	want("after the outage", s, 250)
+	want("after the outage", s)
 	for part := range Parts {
 		all, err := ReadMoved(string(s.AppendTenant(nil, d.TenantID, part)), d.Tenant, d.TenantID)
 		if err != nil {
@@ -49,8 +48,5 @@ func TestAnOutageMarksItsDecisions(t *testing.T) {
 		}
 		moved.Take(all)
 	}
-	m := want("after a move", moved, 250)[70]
-	m.Tenant = d.Tenant
-	s.Reached(&m)
-	want("after an answer reached another node", s, 70)
+	want("after a move", moved)
 }

@@ -233,7 +233,11 @@ func (s *Outcomes) needsDecision(tenantID string, o *decision.Outcome) bool {
 		return true
 	}
 	d := &s.Machine.Directory
-	return o.ImportID == "" && (o.Family == "" || d.Running(tenantID, o.Family) != nil || d.SilentFamilies().Has(tenantID, o.Family))
+	running, silence := d.Running(tenantID, o.Family) != nil, d.SilentFamilies().Has(tenantID, o.Family)
+	if o.ImportID != "" { // it is rejoined, but an experiment cannot take back an answer to a decision in an outage
+		return running && silence
+	}
+	return o.Family == "" || running || silence
 }
 
 // askDecisions asks one node for the decisions of outcomes. One that does not answer

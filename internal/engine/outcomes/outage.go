@@ -2,7 +2,6 @@ package outcomes
 
 import (
 	"context"
-	"sync/atomic"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/command"
@@ -30,12 +29,6 @@ const maxGrace = 30_000
 // grace says that no window which ended after since is closed before until. Both are steady times.
 type grace struct{ since, until decision.Time }
 
-// recovery is what follows an outage.
-type recovery struct {
-	grace   atomic.Pointer[grace]
-	reached atomic.Bool // answers to this node's decisions were recorded by others
-}
-
 // NewOutages returns one that goes on with the outage in which the node was stopped, if any.
 func NewOutages(s *Outcomes) *Outages {
 	o := s.progress.Outage()
@@ -60,7 +53,6 @@ func (w *Outages) Look(now pending.Moment, writes bool) {
 	case writes, w.last.At == 0 && s.Serving() == nil:
 		w.last = now
 	case !w.marks && w.last.At != 0 && length >= core.MinAbsence && s.Level() >= command.LevelOutage:
-		s.recovery.reached.Store(false)
 		s.progress.NoteOutage(pending.Outage{Since: w.last.At})
 		s.pending.BeginOutage(w.last.Steady())
 		w.marks = true
@@ -69,15 +61,15 @@ func (w *Outages) Look(now pending.Moment, writes bool) {
 
 func (s *Outcomes) extendGrace(since, now, by decision.Time) {
 	next := grace{since, now + by}
-	if g := s.recovery.grace.Load(); g != nil && g.until > now {
+	if g := s.grace.Load(); g != nil && g.until > now {
 		next = grace{g.since, max(g.until, next.until)}
 	}
-	s.recovery.grace.Store(&next)
+	s.grace.Store(&next)
 }
 
 // closing returns the steady time until which reward windows are to be closed now.
 func (s *Outcomes) closing(now decision.Time) decision.Time {
-	if g := s.recovery.grace.Load(); g != nil && now < g.until {
+	if g := s.grace.Load(); g != nil && now < g.until {
 		return min(now, g.since)
 	}
 	return now
@@ -90,10 +82,10 @@ func (s *Outcomes) reportOutage(ctx context.Context) bool {
 	if o.Since == 0 {
 		return true
 	}
-	if o.Until == 0 || s.Barrier(ctx) != nil || !s.rejoin(ctx) {
+	if o.Until == 0 {
 		return false
 	}
-	if !s.recovery.reached.Load() && s.Machine.Directory.SilentFamilies().Any() {
+	if s.Machine.Directory.SilentFamilies().Any() {
 		// A node notices a moment late that it has no leader.
 		lost := loss.Loss{Node: decision.NodeNumber(s.NodeID), Through: o.Since - loss.Lag, Started: o.Since, Outage: o.Until - o.Since}
 		if _, _, err := core.Do[machine.Nothing](ctx, s.Core, &command.Header{Kind: loss.KindReport}, lost); err != nil {

@@ -25,7 +25,7 @@ type Outcomes struct {
 	decisions   *decisionlog.Log
 	marks       marks
 	start       start
-	recovery    recovery
+	grace       atomic.Pointer[grace] // after an outage
 }
 
 // New returns what records outcomes on a node.

@@ -53,9 +53,6 @@ func (s *Outcomes) rejoinTenant(ctx context.Context, t *catalogue.Tenant, after,
 	}
 	err := s.Machine.History.ScanFrom(ctx, t.Ordinal, after, through, func(o *decision.Outcome) error {
 		if m, ok := s.decisionOf(t, o); ok {
-			if s.recovery.reached.Store(true); m.InOutage {
-				s.pending.Reached(&m)
-			}
 			decisions, outcomes = append(decisions, m), append(outcomes, o.Clone())
 		}
 		if len(outcomes) < maxRejoins {

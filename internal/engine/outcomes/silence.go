@@ -125,7 +125,7 @@ const maxProvisional = 500
 // time at most, so that scores have theirs: when there are more decisions, they count later, at
 // the latest when their reward windows end. now is a steady time.
 func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
-	if s.Ready() != nil || !s.resume() || s.progress.Outage().Since != 0 { // decisions may still lose their mark
+	if s.Ready() != nil || !s.resume() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, CountInterval/4)

@@ -23,9 +23,6 @@ type Outages struct {
 // OutageInterval is how often Outages.Look is called.
 const OutageInterval = 100 * time.Millisecond
 
-// maxGrace is how long clients have at most to repeat their outcomes after an outage, in milliseconds.
-const maxGrace = 30_000
-
 // grace says that no window which ended after since is closed before until. Both are steady times.
 type grace struct{ since, until decision.Time }
 
@@ -43,7 +40,7 @@ func (w *Outages) Look(now pending.Moment, writes bool) {
 	s := w.outcomes
 	length := now.Steady() - w.last.Steady()
 	if w.marks || !writes && w.last.At != 0 {
-		s.extendGrace(w.last.Steady(), now.Steady(), min(length, maxGrace))
+		s.extendGrace(w.last.Steady(), now.Steady(), min(length, loss.MaxGrace))
 	}
 	switch {
 	case writes && w.marks:

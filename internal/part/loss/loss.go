@@ -28,6 +28,9 @@ const maxLosses = 1000
 // Lag is how far Through may be behind the end of a node, in milliseconds: it moves on every second.
 const Lag = 2000
 
+// MaxGrace is how long clients have at most to repeat their outcomes after an outage, in milliseconds.
+const MaxGrace = 30_000
+
 // Loss says that a node is gone for good, started without the decisions that it had, or had an outage.
 type Loss struct {
 	Node uint32 `json:"node"` // its decision.NodeNumber
@@ -93,7 +96,7 @@ func Has(all []Loss, o *decision.Outcome, window decision.Time) bool {
 // for outcomes without their decision: a client's id does not show where and when that was made.
 func Follows(all []Loss, at, window decision.Time) bool {
 	return slices.ContainsFunc(all, func(l Loss) bool {
-		return l.Outage == 0 && at > l.Through && at <= max(min(l.Through+Lag, l.Started), l.Reported)+window
+		return l.Outage == 0 && at > l.Through && at <= max(min(l.Through+Lag, l.Started), l.Reported+MaxGrace)+window
 	})
 }
 

@@ -57,10 +57,10 @@ func TestHowFarAnOutageReachesBack(t *testing.T) {
 	}
 }
 
-// Answers follow a loss until a window after its report. A second report of it changes nothing.
+// Answers follow a loss until a window and the time to retry after its report. A second report of it changes nothing.
 func TestWhatFollowsALoss(t *testing.T) {
 	const window = 10_000
-	for reported, last := range map[decision.Time]decision.Time{0: 112_000, 150_000: 160_000} {
+	for reported, last := range map[decision.Time]decision.Time{0: 112_000, 150_000: 190_000} {
 		s := New()
 		s.add(Loss{Through: 100_000, Started: 120_000, Reported: reported})
 		s.add(Loss{Through: 100_000, Started: 120_000, Reported: 200_000})

@@ -161,7 +161,7 @@ def xgboost_document(model: Any, sample: pd.DataFrame) -> tuple[Any, Sequence[fl
 
 def name_the_success(model: Any) -> None:
     """Warns if the second class, whose chance is the score, need not be the success."""
-    classes = getattr(model, "classes_", ())
+    classes: Sequence[Any] = getattr(model, "classes_", ())
     if len(classes) == 2 and classes[1] != 1 and str(classes[1]).lower() not in ("1", "true", "yes"):
         warnings.warn(
             f"the scores are the chance of '{classes[1]}', and the highest ranks first; if '{classes[0]}' is the success, fit on True and False", stacklevel=3

@@ -4,9 +4,12 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
+
+	"github.com/praetor-engine/praetor/internal/decision"
 )
 
 // A balancer asks whether scores may come here; they may without a leader.
@@ -87,4 +90,28 @@ func TestUnknownKeyOfANodeThatIsNotReady(t *testing.T) {
 	if r := s.do(get, "/items", "", ""); r.status != 401 {
 		t.Errorf("no key: got %d, want 401", r.status)
 	}
+}
+
+// A node that has started has the state of its last snapshot, in which a revoked key is valid and a
+// new model does not exist. It answers from that only if it finds no leader.
+func TestNoAnswersBeforeTheNodeHasCaughtUp(t *testing.T) {
+	s := startServer(t, nil, testRoutes)
+	want := func(when string, status int) {
+		t.Helper()
+		if r := s.do(get, "/items", "viewer@t1", ""); r.status != status {
+			t.Errorf("%s: got %d %s, want %d", when, r.status, r.body, status)
+		}
+	}
+	s.gate.broken = decision.Errorf(decision.KindUnavailable, "catching up")
+	s.gate.stale.Store(true)
+	s.openedAt = s.now().Add(time.Hour)
+	want("while it looks for a leader", 503)
+	s.openedAt = s.now().Add(-leaderSearch)
+	want("when it has found none", 200)
+	s.gate.stale.Store(false)
+	want("while it catches up", 503)
+	s.gate.broken = nil
+	want("when it has caught up", 200)
+	s.gate.broken = decision.Errorf(decision.KindUnavailable, "the disk is full")
+	want("when it is not ready later", 200)
 }

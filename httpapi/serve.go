@@ -123,6 +123,11 @@ func (rq *request) logged(line *zerolog.Event) *zerolog.Event {
 // most telling checks first.
 func (rq *request) admit(ctx *fasthttp.RequestCtx) error {
 	h := &ctx.Request.Header
+	if rq.route.readsState() {
+		if err := rq.server.checkCaughtUp(); err != nil {
+			return err
+		}
+	}
 	if err := rq.authorise(h); err != nil {
 		return err
 	}

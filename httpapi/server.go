@@ -45,7 +45,9 @@ type gate interface {
 // by Shutdown; all methods may be called from any goroutine.
 type Server struct {
 	cfg          Config
-	opened       atomic.Bool    // there are gate and engine
+	opened       atomic.Bool // there are gate and engine
+	openedAt     time.Time
+	caughtUp     atomic.Bool    // the node was ready for scores once
 	gate         gate           // nil until opened
 	engine       *engine.Engine // nil until opened
 	log          zerolog.Logger
@@ -110,8 +112,29 @@ func (s *Server) Open(eng *engine.Engine) {
 }
 
 func (s *Server) open(g gate) {
-	s.gate = g
+	s.gate, s.openedAt = g, s.now()
 	s.opened.Store(true)
+}
+
+// leaderSearch is how long a node that has started looks for a leader before it answers without one.
+const leaderSearch = 5 * time.Second
+
+// checkCaughtUp refuses while the node has not been ready since its start. It has the state of its
+// last snapshot then: without newer models, and with keys that were revoked since. A node that
+// cannot catch up answers from that state, as stale.
+func (s *Server) checkCaughtUp() error {
+	if s.caughtUp.Load() {
+		return nil
+	}
+	err := s.gate.Serving()
+	switch {
+	case err == nil:
+		s.caughtUp.Store(true)
+	case !s.gate.Stale() || s.now().Sub(s.openedAt) < leaderSearch:
+		s.metrics.reject(rejectEarly)
+		return decision.Errorf(decision.KindUnavailable, "the node is starting: %s", asError(err).Msg)
+	}
+	return nil
 }
 
 // clusterTime is the time of outcomes, events and reports: this node's clock, unless most nodes have

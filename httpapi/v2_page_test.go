@@ -51,3 +51,21 @@ func TestTheLongestVisitorCanSendItsToken(t *testing.T) {
 	a.must(200, patch, "/api/v2/optimizations/"+o.ID, a.editor, `{"public_serve":true}`)
 	a.rewardedByToken(o.ID, strings.Repeat("😀", maxName))
 }
+
+// A client that sends 0 for "no thanks" would make the variant with most refusals the winner.
+func TestABoolRewardOfZeroIsRefused(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	a.optimization(strings.Replace(fmt.Sprintf(pageBody, "mab", 0), `"signup","type":"bool"`, `"order","type":"numeric"`, 1))
+	a.serves(o.ID, a.editor, "v", "")
+	for _, event := range []string{`"value":0`, `"value":-20`, fmt.Sprintf(`"value":0,"optimization_id":%q`, o.ID)} {
+		r := a.do(post, "/api/v2/ingest/rewards", a.editor, `{"events":[{"anonymous_id":"v","name":"signup",`+event+`}]}`)
+		if r.status != 400 || !strings.Contains(string(r.body), "send no reward") {
+			t.Errorf("%s: got %d %s, want 400", event, r.status, r.body)
+		}
+	}
+	if got := a.conversions(o.ID); got != 0 {
+		t.Errorf("%v rewards were credited, want none", got)
+	}
+	a.ingested("rewards", []string{`{"anonymous_id":"v","name":"order","value":-20}`, `{"anonymous_id":"v","name":"signup","value":49.5}`})
+}

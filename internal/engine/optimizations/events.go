@@ -155,10 +155,30 @@ func (s *Optimizations) eventOf(ctx context.Context, tenant string, reward bool,
 		}
 		event.Sequence = rt.Record().Sequence
 	}
-	if reward {
-		return event, rewardOf(&event, rt, in)
+	if !reward {
+		return event, exposureOf(&event, rt, in, now)
 	}
-	return event, exposureOf(&event, rt, in, now)
+	if err := rewardOf(&event, rt, in); err != nil {
+		return event, err
+	}
+	if in.Value <= 0 && s.isBool(tenant, in.RewardName, rt) {
+		return event, decision.Invalid("value", `must be above 0, got %v: the reward %.60q has the type "bool", so it would count as a conversion; send no reward for a visitor who did not convert`,
+			in.Value, in.RewardName)
+	}
+	return event, nil
+}
+
+// isBool reports whether a reward is boolean in an optimization; nil stands for any that has the reward.
+func (s *Optimizations) isBool(tenant, reward string, rt *machine.Optimization) bool {
+	if rt != nil {
+		return !rt.Plan.Rules.Numeric
+	}
+	for _, rt := range s.Machine.Directory.Optimizations() {
+		if o := rt.Record(); rt.TenantID == tenant && o.Status != optimization.Archived && o.TrainingDataConfig.Reward.Name == reward && !rt.Plan.Rules.Numeric {
+			return true
+		}
+	}
+	return false
 }
 
 func rewardOf(event *optimization.Event, rt *machine.Optimization, in *IngestEvent) error {

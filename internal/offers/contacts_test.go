@@ -71,3 +71,62 @@ func TestIntervalsWhereChannelsReportDifferently(t *testing.T) {
 		t.Error("want about 95 %")
 	}
 }
+
+// Two offers have 100 contacts a day for a week, 10 with a yes. On some days the client reports impressions
+// and yeses, on others yeses and noes.
+func TestAClientChangesHowItReports(t *testing.T) {
+	type reporting int
+	const (
+		impressions     reporting = iota
+		answers                   // without impressions
+		answersLater              // impressions, and yeses and noes a day later, all without an id
+		impressionsLast           // yeses and noes, then a file with their impressions
+	)
+	for name, of := range map[string]func(offer string, daysAgo int) reporting{
+		"to answers":     func(_ string, ago int) reporting { return []reporting{answers, impressions}[min(ago/3, 1)] },
+		"to impressions": func(_ string, ago int) reporting { return []reporting{impressions, answers}[min(ago/3, 1)] },
+		"one offer": func(offer string, ago int) reporting {
+			return map[bool]reporting{true: answers}[offer == "a" && ago < 3]
+		},
+		"late answers":        func(_ string, ago int) reporting { return map[bool]reporting{true: answersLater}[ago%2 == 1] },
+		"impressions at last": func(string, int) reporting { return impressionsLast },
+	} {
+		for _, channel := range []string{"web", ""} {
+			s := New()
+			for ago := range 7 {
+				for i := range 200 {
+					offer, class := string(rune('a'+i%2)), decision.Negative
+					if i < 20 {
+						class = decision.Positive
+					}
+					how, at := of(offer, ago), start-decision.Time(ago)*dayMs
+					if how == answersLater {
+						at -= dayMs // so the day of its answers has no impressions
+					}
+					seen, answer := outcome(offer, "", channel, "impression", decision.Neutral, at), outcome(offer, "", channel, "x", class, at)
+					seen.CustomerID = strconv.Itoa(ago*1000 + i)
+					answer.CustomerID = seen.CustomerID
+					switch how {
+					case answersLater:
+						answer.At += int64(dayMs)
+						fallthrough
+					case impressions:
+						answer.Before.Impressions = 1
+					}
+					if how != answers {
+						s.Record("t", seen, true, start, levelUnshown)
+					}
+					if how != impressions || class == decision.Positive {
+						s.Record("t", answer, false, start, levelUnshown)
+					}
+				}
+			}
+			r, later := s.Report("t", Query{Days: 7}, start), s.Report("t", Query{Days: 7}, start+7*dayMs)
+			r.Detail(r.Offers)
+			got := [...]uint64{r.Total.Contacts, later.Previous.Contacts, r.Channels[0].Contacts, 2 * r.Offers[0].Contacts, 2 * r.Offers[1].Contacts}
+			if got != [...]uint64{1400, 1400, 1400, 1400, 1400} || r.Total.DesignEffect > 1 {
+				t.Errorf("%s, channel %q: got %d contacts and a design effect of %g, want 1400 and 1", name, channel, got, r.Total.DesignEffect)
+			}
+		}
+	}
+}

@@ -39,11 +39,15 @@ var delays = [...]decision.Time{
 	48 * hour, 72 * hour, 96 * hour, 120 * hour, 168 * hour, 240 * hour, maxDelay,
 }
 
-// timing has the impressions of a day by hour, then its yeses by class of delay.
-type timing [hours + len(delays)]uint32
+// timing has the impressions of a day by hour, then its yeses by class of delay, then its noes without an
+// impression (contacts.go).
+type timing [slotUnshown + 1]uint32
 
-// noSlot is the place in a timing of an outcome that has none.
-const noSlot = -1
+// Places in a timing.
+const (
+	noSlot      = -1 // of an outcome that has none
+	slotUnshown = hours + len(delays)
+)
 
 // contactAt returns the time for which an outcome counts: that of its decision's impression, if there was one.
 // Nothing remembers when that was, so it is taken to be the customer's last contact with the offer.
@@ -199,13 +203,6 @@ func firstTimed(all []*series, from decision.Date) decision.Date {
 func (s *series) groupedSince(date decision.Date) []*groupedDay {
 	n, _ := s.groupedFrom(date)
 	return s.grouped[n:]
-}
-
-// tally returns a day of a series.
-func (w waiting) tally(one *series, d day, b basis) tally {
-	t := b.tally(d.Counts)
-	t.awaited = w[seriesDay{one, d.date}]
-	return t
 }
 
 // waits returns the awaited impressions. They leave one contact at least, and the rate stays below

@@ -25,13 +25,13 @@ func (r *Report) Detail(offers []*Offer) {
 		if one.offer == "" { // these have no channel either
 			continue
 		}
-		basis, previousBasis, own := r.bases[one.channel], r.previousBases[one.channel], days[one.offer]
+		own := days[one.offer]
 		for _, d := range one.between(r.From-decision.Date(len(r.Days)), r.To) {
+			t := r.tally(one, d)
 			if d.date < r.From {
-				previous.add(one, r.waiting.tally(one, d, previousBasis))
+				previous.add(one, t)
 				continue
 			}
-			t := r.waiting.tally(one, d, basis)
 			now.add(one, t)
 			if own != nil {
 				own[r.To-d.date].add(t)

@@ -156,14 +156,10 @@ func (g *groups) designEffect() float64 {
 	}
 	var dispersion, effect float64 // the first is about the contacts of a customer
 	r, mean := float64(sum.positives)/all, all/groupCount
+	least := sum.least()
+	which := slices.Index(least[:], sum.contacts())
 	for _, c := range g {
-		n := float64(c.ofChannels)
-		switch sum.contacts() {
-		case sum.responses:
-			n = float64(c.responses)
-		case sum.impressions:
-			n = float64(c.impressions)
-		}
+		n := float64(c.least()[which])
 		dispersion += (n - mean) * (n - mean) / mean / (groupCount - 1)
 		if d := float64(c.positives) - r*n; n < all {
 			effect += d * d / (1 - n/all)

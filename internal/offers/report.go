@@ -81,8 +81,8 @@ type Report struct {
 	PreviousChannels []api.OfferChannel `json:"previousChannels,omitempty"`
 
 	found                []Offer
-	series               []*series        // that the query permits
-	bases, previousBases map[string]basis // by channel
+	series               []*series // that the query permits
+	bases, previousBases bases
 	waiting              waiting
 }
 
@@ -163,7 +163,6 @@ func (s *Store) Report(tenantID string, q Query, now decision.Time) *Report {
 func (r *Report) count(one *series, places map[string]int, days int) {
 	before := r.From - decision.Date(days)
 	var now, previous tally
-	basis, previousBasis := r.bases[one.channel], r.previousBases[one.channel]
 	for _, d := range slices.Backward(one.days) { // the newest are read most
 		if d.date < before {
 			break
@@ -171,11 +170,11 @@ func (r *Report) count(one *series, places map[string]int, days int) {
 		switch {
 		case d.date > r.To:
 		case d.date >= r.From:
-			t := r.waiting.tally(one, d, basis)
+			t := r.tally(one, d)
 			now.add(t)
 			r.Days[r.To-d.date].sum.add(t)
 		default:
-			previous.add(r.waiting.tally(one, d, previousBasis))
+			previous.add(r.tally(one, d))
 		}
 	}
 	r.Total.sum.add(now)
@@ -201,21 +200,32 @@ func (r *Report) count(one *series, places map[string]int, days int) {
 	}
 }
 
+// tally returns a day of a series, of either period.
+func (r *Report) tally(one *series, d day) tally {
+	bases := r.bases
+	if d.date < r.From {
+		bases = r.previousBases
+	}
+	t := bases.of(one, d.date).tally(d.Counts)
+	t.awaited = r.waiting[seriesDay{one, d.date}]
+	return t
+}
+
 // finish finishes the figures that some series have in both periods. It adds their groups to days,
 // unless that is nil.
 func (r *Report) finish(all []*series, now, previous *Figures, days []groups) {
 	var ofNow, ofPrevious groups
 	for _, one := range all {
-		basis, previousBasis := r.bases[one.channel], r.previousBases[one.channel]
 		first, _ := one.groupedFrom(r.From - decision.Date(len(r.Days)))
 		for _, d := range one.grouped[first:] {
 			switch {
 			case d.date > r.To:
 			case d.date < r.From:
-				ofPrevious.add(d, previousBasis)
+				ofPrevious.add(d, r.previousBases.of(one, d.date))
 				previous.doubt(d.doubts)
 			default:
 				now.doubt(d.doubts)
+				basis := r.bases.of(one, d.date)
 				if ofNow.add(d, basis); days != nil {
 					days[r.To-d.date].add(d, basis)
 					r.Days[r.To-d.date].doubt(d.doubts)

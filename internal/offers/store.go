@@ -157,7 +157,9 @@ func entryOf(o *decision.Outcome, impression bool, level uint8) entry {
 	if level >= levelDoubts {
 		e.furtherYes, e.doubts = furtherYes(o), doubtsOf(o, impression)
 	}
-	e.slot = slotOf(o, e.grouped(), contact)
+	if e.slot = slotOf(o, e.grouped(), contact); level >= levelUnshown && e.Responses > e.Positives && !impression && unshown(o) {
+		e.slot = slotUnshown
+	}
 	return e
 }
 

@@ -5743,6 +5743,7 @@ components:
       properties:
         autoLearn: {type: boolean, description: "bayesian: learn from every outcome; bandits and online_learner always do"}
         filter: {$ref: "#/components/schemas/LearningFilter"}
+        firstContact: {type: [string, "null"], enum: [zero, missing, null], description: "what the inputs impressions, positives and negatives of interactionFeatures are without a history. A model without it has missing. The engine sets zero when a model first gets one of these inputs, except for a scorecard, an external_endpoint, and a state that was learned elsewhere. A change that leaves it out keeps it. Train again after you change it"}
         reward: {$ref: "#/components/schemas/LearningReward"}
         learnMode: {type: string, enum: ["", manual, none, continuous, scheduled], description: "scheduled: the leader trains the model again by learnSchedule; continuous: it trains a contextual_bandit after each batch of 100 or more successes in a row, at most once an hour; the others say that training is asked for"}
         adaptive: {type: string, enum: ["off", ladder, blend], description: "off, the default: no change of the score; ladder: an offer's observed rate replaces the score as evidence comes; blend: the score is corrected by it. A new model's evidence starts from the recorded outcomes; where adaptive is switched on later, from the outcomes since, unless the model learns from every outcome"}

@@ -107,9 +107,7 @@ func (p *greedyPolicy) Choose(d *Decision, dst []float64) []float64 {
 // rowOf returns the row by which a model scores a candidate, in the memory of row.
 func (d *Decision) rowOf(c *Candidate, spec *learn.Spec, row decision.Row) decision.Row {
 	row = decision.AppendMerged(row[:0], d.Row, c.Row)
-	if inputs := spec.InteractionInputs; len(inputs) > 0 {
-		row = c.History.AppendFeatures(row, inputs, d.At).Sort()
-	}
+	row = spec.AppendHistory(row, &c.History, d.At)
 	return spec.AppendOffer(row, c.OfferID, c.CategoryID, d.ChannelID)
 }
 

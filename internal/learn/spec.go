@@ -21,6 +21,8 @@ type Spec struct {
 	// InteractionInputs names the interaction features that are model inputs,
 	// such as "interaction.positiveRate".
 	InteractionInputs []string
+	// ZeroCounts: without a history the counts among them are 0, and not missing.
+	ZeroCounts bool `json:",omitempty"`
 }
 
 // Predictor is one input field.
@@ -109,6 +111,34 @@ func (s *Spec) labelOf(outcomeType string, class decision.Classification) (posit
 	return true, w, w > 0
 }
 
+// IsCount reports whether an interaction feature is a count. The others have no value without a history.
+func IsCount(feature string) bool {
+	return feature == decision.FeatureImpressions || feature == decision.FeaturePositives || feature == decision.FeatureNegatives
+}
+
+// TakesCounts reports whether a count of the customer's history is an input.
+func (s *Spec) TakesCounts() bool { return slices.ContainsFunc(s.InteractionInputs, IsCount) }
+
+// AppendHistory adds the interaction inputs as of the time at (Unix milliseconds) to a sorted row.
+//
+// An anonymous customer has the inputs of a new one. An outcome may name a customer that its
+// ranking did not, often only if it is a success: a difference would give the label away.
+func (s *Spec) AppendHistory(row decision.Row, history *decision.Summary, at int64) decision.Row {
+	n := len(row)
+	row = history.AppendFeatures(row, s.InteractionInputs, at)
+	if s.ZeroCounts && history.IsZero() {
+		for _, name := range s.InteractionInputs {
+			if IsCount(name) {
+				row = append(row, decision.Field{Name: name, Kind: decision.Number})
+			}
+		}
+	}
+	if len(row) == n {
+		return row
+	}
+	return row.Sort()
+}
+
 // Example fills ex from the outcome when the model learns from it. scratch is
 // the memory of the merged row, to be passed again.
 func (s *Spec) Example(modelID string, o *decision.Outcome, ex *Example, scratch *decision.Row) bool {
@@ -125,7 +155,7 @@ func (s *Spec) Example(modelID string, o *decision.Outcome, ex *Example, scratch
 		}
 		if len(s.InteractionInputs) > 0 {
 			history, at := o.History()
-			*scratch = history.AppendFeatures(*scratch, s.InteractionInputs, at).Sort()
+			*scratch = s.AppendHistory(*scratch, history, at)
 		}
 		*scratch = s.AppendOffer(*scratch, o.OfferID, o.CategoryID, o.ChannelID)
 		row = *scratch

@@ -21,6 +21,7 @@ import (
 type learningConfig struct {
 	AutoLearn     bool         `json:"autoLearn"`
 	Filter        learn.Filter `json:"filter"`
+	FirstContact  *string      `json:"firstContact"`
 	LearnMode     string       `json:"learnMode"`
 	LearnSchedule *string      `json:"learnSchedule"`
 	Reward        rewardConfig `json:"reward"`
@@ -81,6 +82,7 @@ func SpecOf(m *catalogue.Model) (learn.Spec, error) {
 	if readInto(&p, "learningConfig", m.LearningConfig, &lc) {
 		spec.AutoLearn, spec.Filter = lc.AutoLearn, lc.Filter
 		spec.Reward = readReward(&p, m.ModelType, &lc.Reward)
+		spec.ZeroCounts = readFirstContact(&p, lc.FirstContact)
 		if readLearnMode(&p, &lc) != nil && m.ModelType == decision.ExternalEndpoint {
 			p.Addf("learningConfig.learnMode", "a model of type %s cannot be trained", m.ModelType)
 		}

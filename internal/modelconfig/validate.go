@@ -70,7 +70,7 @@ func CheckKeys(t decision.ModelType, config json.RawMessage) error {
 // learningKeys are the members of a learningConfig and of the objects in it.
 var learningKeys = map[string][]string{
 	"learningConfig": {
-		"adaptive", "autoLearn", "evidenceHalfLifeDays", "filter", "learnMode", "learnSchedule", "maxEvidenceRows", "reward", "smoothingWeight",
+		"adaptive", "autoLearn", "evidenceHalfLifeDays", "filter", "firstContact", "learnMode", "learnSchedule", "maxEvidenceRows", "reward", "smoothingWeight",
 	},
 	"learningConfig.filter": {"categoryIds", "channelIds", "families", "modelIdOnly", "offerIds"},
 	"learningConfig.reward": {"silence", "window"},

@@ -74,8 +74,8 @@ func (s *Service) askOffers(ctx context.Context, req *Request, a *Answer) {
 	for i := range req.Offers {
 		offer, o := &req.Offers[i], &a.Ranked[i]
 		row := offer.Attributes
-		if inputs := a.target.Spec.InteractionInputs; o.HasHistory && len(inputs) > 0 {
-			row = o.History.AppendFeatures(slices.Clone(row), inputs, int64(req.At)).Sort()
+		if spec := a.target.Spec; len(spec.InteractionInputs) > 0 {
+			row = spec.AppendHistory(slices.Clone(row), &o.History, int64(req.At))
 		}
 		q.Candidates[i] = endpoint.Candidate{ID: offer.ID, Name: offer.Name, Attributes: row}
 	}

@@ -50,8 +50,8 @@ func (s *Service) score(ctx context.Context, req *Request, a *Answer) {
 func (a *Answer) inputs(req *Request, customer decision.Row, offer *Offer, history *decision.Summary) decision.Row {
 	spec := a.target.Spec
 	a.row = decision.AppendMerged(a.row[:0], customer, offer.Attributes)
-	if len(spec.InteractionInputs) > 0 && !history.IsZero() {
-		a.row = history.AppendFeatures(a.row, spec.InteractionInputs, int64(req.At)).Sort()
+	if len(spec.InteractionInputs) > 0 {
+		a.row = spec.AppendHistory(a.row, history, int64(req.At))
 	}
 	if spec.TakesOffer() {
 		a.row = spec.AppendOffer(a.row, offer.ID, a.category(offer), req.ChannelID)

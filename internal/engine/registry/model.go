@@ -99,8 +99,9 @@ func (s *Registry) CreateModel(ctx context.Context, w core.Write, f catalogue.Mo
 	if err := modelconfig.CheckOutcomeWeights(f.OutcomeWeights); err != nil {
 		return nil, core.Receipt{}, err
 	}
+	modelconfig.ChooseFirstContact(&catalogue.Model{ModelType: *f.ModelType}, nil, &f, s.Level())
 	c := command.CreateModel{ID: core.NewID("model"), Fields: f}
-	h := configuring(&w, command.KindCreateModel, f.Config)
+	h := configuring(&w, command.KindCreateModel, &f)
 	if err := s.recall(ctx, h, &c); err != nil {
 		return nil, core.Receipt{}, err
 	}
@@ -109,12 +110,15 @@ func (s *Registry) CreateModel(ctx context.Context, w core.Write, f catalogue.Mo
 
 // configuring returns the header of a command that brings a model's config. An older build
 // ignores the keys that it does not know, so they need their level.
-func configuring(w *core.Write, kind command.Kind, config json.RawMessage) *command.Header {
+func configuring(w *core.Write, kind command.Kind, f *catalogue.ModelFields) *command.Header {
 	h := w.Header(kind)
 	var keys map[string]json.RawMessage
-	_ = json.Unmarshal(config, &keys) // what is no object has none
+	_ = json.Unmarshal(f.Config, &keys) // what is no object has none
 	if keys["smoothing"] != nil || keys["biasLearningRate"] != nil {
 		h.Level = command.LevelRareValues
+	}
+	if modelconfig.FirstContact(f.LearningConfig) != nil {
+		h.Level = modelconfig.LevelFirstContact
 	}
 	return h
 }
@@ -136,11 +140,12 @@ func (s *Registry) UpdateModel(ctx context.Context, w core.Write, id string, f c
 		if err := s.prepareUpdate(old, &f); err != nil {
 			return nil, core.Receipt{}, err
 		}
+		modelconfig.ChooseFirstContact(old, mr.Actor.Published().View, &f, s.Level())
 	case w.IdempotencyKey == "" || decision.KindOf(err) != decision.KindNotFound:
 		return nil, core.Receipt{}, err
 	default: // the log refuses it, and remembers
 	}
-	return core.Do[*catalogue.Model](ctx, s.Core, configuring(&w, command.KindUpdateModel, f.Config), command.UpdateModel{
+	return core.Do[*catalogue.Model](ctx, s.Core, configuring(&w, command.KindUpdateModel, &f), command.UpdateModel{
 		ID: id, Fields: f, By: w.Principal.Actor(), Demote: w.Principal.Role < decision.RoleAdmin,
 	})
 }

@@ -46,7 +46,7 @@ func (s *Registry) recall(ctx context.Context, h *command.Header, c *command.Cre
 	}
 	current := s.Level() >= command.LevelEvidence
 	if current { // of open decisions the history has the successes alone
-		src.At, h.Level = decision.TimeOf(time.Now()), command.LevelEvidence
+		src.At, h.Level = decision.TimeOf(time.Now()), max(h.Level, command.LevelEvidence)
 	}
 	set := evidence.New(config)
 	err = src.Scan(ctx, func(ex *learn.Example) error {

@@ -146,7 +146,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if err != nil {
 		return err
 	}
-	trained.Metrics.Warnings = warnings(&spec, &trained.Metrics)
+	trained.Metrics.Warnings = append(warnings(&spec, &trained.Metrics), firstContactWarnings(&spec)...)
 	if s.Level() < command.LevelEvidence {
 		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.Blends(&rec.Model, &spec))...)
 	}

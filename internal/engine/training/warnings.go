@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -50,6 +51,16 @@ func warnings(spec *learn.Spec, m *learn.Metrics) []string {
 			`try a smaller model, such as the config {"numTrees":50,"numLeaves":4,"minDataInLeaf":200}`, m.LogLoss, constant)}
 	}
 	return nil
+}
+
+// firstContactWarnings is for a model that cannot learn the rate of a first contact. Trees learn it
+// as the branch of a missing value.
+func firstContactWarnings(spec *learn.Spec) []string {
+	if spec.ZeroCounts || !spec.TakesCounts() || !slices.Contains([]decision.ModelType{decision.Bayesian, decision.LogisticRegression, decision.OnlineLearner}, spec.Type) {
+		return nil
+	}
+	return []string{"the counts of interactionFeatures are missing at a first contact, so it can score below a repeated one; " +
+		`set learningConfig.firstContact to "zero" and train again`}
 }
 
 // silenceWarnings is for a model that counts successes at once and silence a window later, in its

@@ -203,6 +203,7 @@ func Of(estimator string, samples []Sample) Estimate {
 	low, high := r.unseen(estimator, samples)
 	if high.v > 0 {
 		least, greatest := rewards(samples)
+		least, greatest = min(least, value), max(greatest, value) // IPS can be beyond all rewards
 		e.Interval = &Interval{max(r.fieller(low, -1, effect), least), min(r.fieller(high, 1, effect), greatest)}
 	}
 	if len(sizes) >= leastSamples {

@@ -143,3 +143,20 @@ func BenchmarkBootstrap(b *testing.B) {
 		Of(SNIPS, samples)
 	}
 }
+
+// The weights of a sample may average more than 1. IPS is then above every reward.
+func TestAnIntervalHasItsEstimate(t *testing.T) {
+	for _, reward := range []float64{1, -1} {
+		for _, agreeing := range []int{12, 40} {
+			samples := make([]Sample, 100)
+			for i := range samples {
+				if samples[i] = (Sample{Reward: reward, Propensity: 0.1}); i < agreeing {
+					samples[i].Target = 1
+				}
+			}
+			if e := Of(IPS, samples); *e.Value < e.Interval.Lower || *e.Value > e.Interval.Upper {
+				t.Errorf("reward %v, %d agree: %v is outside %v", reward, agreeing, *e.Value, *e.Interval)
+			}
+		}
+	}
+}

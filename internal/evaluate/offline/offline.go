@@ -45,6 +45,7 @@ func Evaluate(ctx context.Context, model *registry.Offline, files []string, opti
 	if err != nil {
 		return nil, err
 	}
+	report.Warnings = append(report.Warnings, onlySuccesses(options.Answered, decisions, log)...)
 	report.Warnings = append(report.Warnings, warnings(model, log)...)
 	report.Warnings = append(report.Warnings, unusedRewards(options.Rewards, log)...)
 	report.Warnings = append(report.Warnings, lacking(model.Model.Key, evaluate.MissingInputs(decisions, model.View, &model.Spec), log)...)
@@ -100,6 +101,15 @@ func warnings(m *registry.Offline, l *logged.Log) (all []string) {
 		warn("%d decisions were made by a fallback, as the model's endpoint did not answer", l.Degraded)
 	}
 	return all
+}
+
+// onlySuccesses warns if --answered left out decisions, and no failure remains.
+func onlySuccesses(answered bool, decisions []evaluate.Decision, l *logged.Log) []string {
+	if !answered || l.Unanswered == 0 || slices.ContainsFunc(decisions, func(d evaluate.Decision) bool { return d.Reward <= 0 }) {
+		return nil
+	}
+	return []string{fmt.Sprintf("--answered left out %d decisions without an outcome, and all %d others have a reward. "+
+		"If your client reports only successes, all estimates are far too high; evaluate without --answered", l.Unanswered, len(decisions))}
 }
 
 // unusedRewards warns of rewards for outcomes that the decisions do not have: a name may be mistyped.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/registry"
+	"github.com/praetor-engine/praetor/internal/evaluate"
 	"github.com/praetor-engine/praetor/internal/evaluate/logged"
 	"github.com/praetor-engine/praetor/internal/learn"
 )
@@ -35,4 +36,19 @@ func TestWarningOfALogWithoutOutcomes(t *testing.T) {
 			t.Errorf("%d outcomes: asked for the decisionId: %t, want %t", outcomes, got, want)
 		}
 	}
+}
+
+func TestWarningOfSuccessesAlone(t *testing.T) {
+	f := func(answered bool, unanswered int, lastReward float64, want int) {
+		t.Helper()
+		decisions := []evaluate.Decision{{Reward: 1}, {Reward: lastReward}}
+		if got := onlySuccesses(answered, decisions, &logged.Log{Unanswered: unanswered}); len(got) != want {
+			t.Errorf("--answered %t, %d unanswered, reward %v: got %q, want %d warnings", answered, unanswered, lastReward, got, want)
+		}
+	}
+	f(true, 20, 0.5, 1)
+	f(true, 20, 0, 0)
+	f(true, 20, -1, 0)
+	f(true, 0, 1, 0)
+	f(false, 20, 1, 0)
 }

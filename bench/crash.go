@@ -20,7 +20,6 @@ import (
 	"github.com/praetor-engine/praetor/bench/generator"
 	"github.com/praetor-engine/praetor/bench/results"
 	"github.com/praetor-engine/praetor/internal/engine"
-	"github.com/praetor-engine/praetor/internal/machine"
 )
 
 // CrashPlan says how a node is killed.
@@ -399,7 +398,7 @@ func (c *crash) compareWithReplay(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	replayed, err := machine.Replay(ctx, c.data, zerolog.Nop())
+	replayed, err := engine.Replay(ctx, c.data, zerolog.Nop())
 	if err != nil {
 		return err
 	}

@@ -166,7 +166,7 @@ var may = map[string][]string{
 	"internal/completion":       {},
 	"internal/evaluate/offline": {"internal/decision", "internal/engine/registry", "internal/evaluate", "internal/evaluate/logged"},
 	"cmd/praetor":               {"client", "cluster", "cmd/praetor/internal/node", "snapshot", "internal/app", "internal/assistant", "internal/completion", "internal/decision", "internal/demo", "internal/doctor", "internal/durable", "internal/engine/registry", "internal/evaluate", "internal/evaluate/", "internal/historyfile", "internal/importing", "internal/lakerows", "internal/moving", "internal/objectstore"},
-	"cmd/praetor/internal/node": {"cluster", "cluster/datadir", "snapshot", "internal/app", "internal/command", "internal/demo", "internal/engine/core", "internal/history", "internal/machine", "internal/objectstore", "internal/state"},
+	"cmd/praetor/internal/node": {"cluster", "cluster/datadir", "snapshot", "internal/app", "internal/command", "internal/demo", "internal/engine", "internal/engine/core", "internal/history", "internal/objectstore", "internal/state"},
 	"internal/arch":             {},
 	"bench":                     {"bench/chart", "bench/generator", "bench/nodes", "bench/peers", "bench/rawraft", "bench/results", "cluster", "httpapi", "internal/app", "client", "internal/decision", "internal/engine", "internal/machine", "internal/simulator", "snapshot"},
 	// What looks at nodes from outside knows nothing of what is in them.

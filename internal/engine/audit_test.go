@@ -417,7 +417,7 @@ func TestAuditSurvives(t *testing.T) {
 	same("from a snapshot and the log after it")
 	want := n.digest()
 	n.stop()
-	got, err := machine.Replay(context.Background(), n.dir, testLog(t))
+	got, err := Replay(context.Background(), n.dir, testLog(t))
 	if err != nil {
 		t.Fatal(err)
 	}

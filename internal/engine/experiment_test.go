@@ -248,7 +248,7 @@ func TestExperimentsSurvive(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(whole, "snapshots")); err != nil {
 		t.Fatal(err)
 	}
-	replayed, err := machine.Replay(n.ctx, whole, testLog(t))
+	replayed, err := Replay(n.ctx, whole, testLog(t))
 	if err != nil || replayed.Registry != digest.Registry {
 		t.Errorf("Replay() = %s, %v, want %s", replayed.Registry, err, digest.Registry)
 	}

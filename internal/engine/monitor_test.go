@@ -76,7 +76,7 @@ func TestMonitoring(t *testing.T) {
 	}
 	digest := n.digest()
 	n.stop()
-	replayed, err := machine.Replay(n.ctx, n.config.Cluster.DataDir, testLog(t))
+	replayed, err := Replay(n.ctx, n.config.Cluster.DataDir, testLog(t))
 	if err != nil {
 		t.Fatalf("Replay() = %v", err)
 	}

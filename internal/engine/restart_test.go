@@ -16,7 +16,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
-	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/snapshot"
 )
 
@@ -124,7 +123,7 @@ func TestRestart(t *testing.T) {
 	same("from the newest of several snapshots")
 	want := n.digest()
 	n.stop()
-	got, err := machine.Replay(context.Background(), n.dir, testLog(t))
+	got, err := Replay(context.Background(), n.dir, testLog(t))
 	if err != nil {
 		t.Fatalf("Replay() = %v", err)
 	}
@@ -193,7 +192,7 @@ func TestCrashUnderLoadWithSnapshots(t *testing.T) {
 	live := n.digest()
 	crashed := copyTree(t, n.dir)
 
-	replayed, err := machine.Replay(context.Background(), crashed, testLog(t))
+	replayed, err := Replay(context.Background(), crashed, testLog(t))
 	if err != nil {
 		t.Fatalf("Replay() = %v", err)
 	}

@@ -442,7 +442,7 @@ func TestNoOutcomeIsLostToATraining(t *testing.T) {
 	n = n.restart(t)
 	wantEqual(t, "after a restart", n.digest(), live)
 	n.stop()
-	replayed, err := machine.Replay(context.Background(), n.dir, testLog(t))
+	replayed, err := Replay(context.Background(), n.dir, testLog(t))
 	if err != nil {
 		t.Fatalf("Replay() = %v", err)
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/notifications"
 	"github.com/praetor-engine/praetor/internal/engine/registry"
 	"github.com/praetor-engine/praetor/internal/event"
-	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/part/webhook"
 	"github.com/praetor-engine/praetor/internal/vault"
 )
@@ -213,7 +212,7 @@ func TestDeliveryOverRestarts(t *testing.T) {
 	delivered(3)
 	want := n.digest()
 	n.stop()
-	got, err := machine.Replay(t.Context(), n.dir, testLog(t))
+	got, err := Replay(t.Context(), n.dir, testLog(t))
 	if err != nil || got.Registry != want.Registry {
 		t.Errorf("a replay has the registry %s, %v, want %s", got.Registry, err, want.Registry)
 	}

@@ -14,8 +14,8 @@ import (
 
 	"github.com/praetor-engine/praetor/cluster/datadir"
 	logcommand "github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/engine"
 	"github.com/praetor-engine/praetor/internal/history"
-	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/objectstore"
 	"github.com/praetor-engine/praetor/internal/state"
 	"github.com/praetor-engine/praetor/snapshot"
@@ -143,7 +143,7 @@ type Replay struct {
 
 // Run replays and prints the digest as JSON, in the shape of the API's.
 func (c *Replay) Run(ctx context.Context, env *Environment) error {
-	d, err := machine.Replay(ctx, c.Data, zerolog.New(env.Err).Level(zerolog.WarnLevel))
+	d, err := engine.Replay(ctx, c.Data, zerolog.New(env.Err).Level(zerolog.WarnLevel))
 	if err != nil {
 		return err
 	}

@@ -39,6 +39,9 @@ const levelImports = 13
 // levelRejoin is command.LevelRejoin.
 const levelRejoin = 14
 
+// levelReopened is the level of the log from which a decision is marked if an undo has opened it again.
+const levelReopened = 16
+
 // maxKinds is how many kinds of outcomes a tenant's decisions can be marked with; further
 // ones are not remembered.
 const maxKinds = 64
@@ -71,10 +74,22 @@ type answered struct {
 	had  uint64 // bit i: an outcome of kind i
 	// From Level on:
 	family uint32 // see familyOf; 0: no outcome had one
-	early  bool   // it was answered before its silence counted
+	marks  uint8
 	// From levelImports on, if an import brought the first answer:
 	answers uint8  // how many it has; once at the maximum, it stays there
 	source  uint16 // sourceOf all of them, or mixed
+}
+
+// The marks of a decision.
+const (
+	early    = 1 // it was answered before its silence counted
+	reopened = 2 // the latest undo of its last answer came within its window
+)
+
+func (a *answered) mark(which uint8, on bool) {
+	if a.marks &^= which; on {
+		a.marks |= which
+	}
 }
 
 // mixed is the source of answers that did not all come with one import.
@@ -90,11 +105,7 @@ func sourceOf(o *decision.Outcome) uint16 {
 
 // extra is what a decision has from Level on, and 0 below it.
 func (a answered) extra() uint64 {
-	extra := uint64(a.source)<<41 | uint64(a.answers)<<33 | uint64(a.family)<<1
-	if a.early {
-		extra |= 1
-	}
-	return extra
+	return uint64(a.marks&reopened)<<56 | uint64(a.source)<<41 | uint64(a.answers)<<33 | uint64(a.family)<<1 | uint64(a.marks&early)
 }
 
 func familyOf(o *decision.Outcome) uint32 {
@@ -141,7 +152,7 @@ func (m *Memory) Add(tenantNumber uint32, o *decision.Outcome, at decision.Time,
 		a.family = cmp.Or(a.family, familyOf(o))
 		if !slices.ContainsFunc(earlier, decision.OutcomeKind.Answers) {
 			// Only the rejoin of an outcome knows whether the silence counted.
-			a.early = kind.Answers() && o.Counted == nil && !(level >= levelRejoin && o.MayRejoin(level))
+			a.mark(early, kind.Answers() && o.Counted == nil && !(level >= levelRejoin && o.MayRejoin(level)))
 			if level >= levelImports && kind.Answers() && o.ImportID != "" {
 				a.answers, a.source = 1, sourceOf(o)
 			}
@@ -172,7 +183,7 @@ func (m *Memory) Rejoin(tenantNumber uint32, o *decision.Outcome, at decision.Ti
 		o.Earlier = m.Add(tenantNumber, o, at, level)
 	} else if a != nil && !o.Answered() && (decision.OutcomeKind{Type: o.Type, Class: o.Class}).Answers() {
 		t.sum -= a.mix()
-		a.early = o.Counted == nil
+		a.mark(early, o.Counted == nil)
 		t.sum += a.mix()
 	}
 	return true
@@ -227,7 +238,7 @@ func (m *Memory) AnsweredEarly(tenantNumber uint32, o *decision.Outcome) bool {
 		return false
 	}
 	a, _ := t.find(o)
-	return a != nil && a.early
+	return a != nil && a.marks&early != 0
 }
 
 // Remove takes an outcome that was undone off its decision, unless one of its kind came before it.
@@ -268,8 +279,35 @@ func (m *Memory) Remove(tenantNumber uint32, o *decision.Outcome) (last, others 
 		}
 		others = a.source == mixed && !o.Answered()
 	}
-	a.early = a.early && !last
+	if last {
+		a.mark(early, false)
+	}
 	return last, others
+}
+
+// SetReopened notes whether the undo of a decision's last answer has opened it again. The node that
+// decided needs that if it gets a snapshot in place of the undo.
+func (m *Memory) SetReopened(tenantNumber uint32, o *decision.Outcome, open bool, level uint8) {
+	t := m.tenants[tenantNumber]
+	if t == nil || level < levelReopened {
+		return
+	}
+	if a, _ := t.find(o); a != nil {
+		t.sum -= a.mix()
+		a.mark(reopened, open)
+		t.sum += a.mix()
+	}
+}
+
+// Reopened reports whether an undo has opened a family's decision again. It returns the kinds of the
+// outcomes that the decision has now.
+func (m *Memory) Reopened(tenantNumber uint32, family, decisionID string) ([]decision.OutcomeKind, bool) {
+	if t := m.tenants[tenantNumber]; t != nil {
+		if a, _ := t.find(&decision.Outcome{DecisionID: decisionID, Family: family}); a != nil && a.marks&reopened != 0 {
+			return t.kindsOf(a.had), true
+		}
+	}
+	return nil, false
 }
 
 // answerBits returns the bits of the kinds that answer a decision.
@@ -469,7 +507,7 @@ func Restore(s string) (*Memory, error) {
 			a := answered{hash: r.Uint64(), at: last + decision.Time(r.Varint()), had: r.Uvarint()}
 			if version == extraVersion {
 				extra := r.Uvarint()
-				a.family, a.early = uint32(extra>>1), extra&1 == 1
+				a.family, a.marks = uint32(extra>>1), uint8(extra&early|extra>>56&reopened)
 				a.answers, a.source = uint8(extra>>33), uint16(extra>>41)
 			}
 			last = a.at

@@ -98,12 +98,17 @@ func (m *Machine) answered(ctx *entryContext, t *tenantRuntime, o *decision.Outc
 				return false // its earlier outcomes may be those of another family: the rejoin knows
 			}
 		}
-		for _, mr := range m.audience(t, family) {
-			if mr.spec.LearnsSilence(family) && !mr.spec.Labelled(o) {
-				return false
-			}
-		}
-		return !m.Directory.silent.Awaits(t.ID, family, o)
+		return m.labelled(t, family, o)
 	})
 	return awaited
+}
+
+// labelled reports whether, with an outcome, a family's decision has a label for all who wait for its silence.
+func (m *Machine) labelled(t *tenantRuntime, family string, o *decision.Outcome) bool {
+	for _, mr := range m.audience(t, family) {
+		if mr.spec.LearnsSilence(family) && !mr.spec.Labelled(o) {
+			return false
+		}
+	}
+	return !m.Directory.silent.Awaits(t.ID, family, o)
 }

@@ -124,6 +124,7 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 	if err := m.restoreOptimizations(src); err != nil {
 		return fmt.Errorf("engine: restore the optimizations: %w", err)
 	}
+	m.reopenLocal()
 	m.refreshKeys()
 	m.refreshAudits()
 	m.refreshEvents()

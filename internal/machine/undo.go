@@ -61,6 +61,9 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 		m.Offers.Undo(t.ID, o, impression(o.Type), level)
 		if last, others := m.Labels.Remove(t.Ordinal, o); level >= command.LevelUndo {
 			open := last && m.reopen(ctx, t, o, counted)
+			if last {
+				m.Labels.SetReopened(t.Ordinal, o, open, level)
+			}
 			if others {
 				done.DecisionsWithOtherAnswers++
 			} else if last && !open {
@@ -137,6 +140,18 @@ func (m *Machine) reopen(ctx *entryContext, t *tenantRuntime, o *decision.Outcom
 		counted.EachTrial(o, again)
 	}
 	return true
+}
+
+// reopenLocal opens this node's decisions whose answers were undone in entries that a snapshot replaces.
+func (m *Machine) reopenLocal() {
+	if m.local.Pending == nil {
+		return
+	}
+	m.local.Pending.UnlabelFunc(func(tenant uint32, tenantID, family, id string) bool {
+		left, reopened := m.Labels.Reopened(tenant, family, id)
+		t := m.tenants[tenantID]
+		return reopened && t != nil && !m.labelled(t, family, &decision.Outcome{Class: decision.Neutral, Earlier: left})
+	})
 }
 
 // learned reports whether the model learned from an outcome when it came, or in a training

@@ -86,6 +86,34 @@ func (s *Store) Unlabel(tenant uint32, tenantID string, o *decision.Outcome) {
 	})
 }
 
+// UnlabelFunc is Unlabel for the labelled decisions that open names. It looks at every decision. The
+// texts are valid during the call only.
+func (s *Store) UnlabelFunc(open func(tenant uint32, tenantID, family, id string) bool) {
+	for i := range s.shards {
+		sh := &s.shards[i]
+		sh.mu.Lock()
+		for _, q := range sh.queues {
+			for _, c := range q.chunks {
+				sh.unlabel(c, open)
+			}
+		}
+		sh.mu.Unlock()
+	}
+}
+
+func (sh *shard) unlabel(c *chunk, open func(tenant uint32, tenantID, family, id string) bool) {
+	var text [64]byte
+	for at := c.next; at < len(c.data); {
+		part, flags, to := c.head(at)
+		if !part && c.data[flags]&flagLabeled != 0 {
+			if v := viewOf(c, at); open(v.tenant, v.tenantID, v.family(), string(v.appendID(text[:0], sh.store.node))) {
+				c.data[flags] &^= flagLabeled
+			}
+		}
+		at = to
+	}
+}
+
 // mark has f change the flags of the decisions with an id.
 func (s *Store) mark(tenant uint32, tenantID, id string, f func(v view, flags *byte)) {
 	hash := hashOf(tenant, id)

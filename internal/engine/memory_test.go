@@ -157,7 +157,7 @@ func TestChargesEndWithTheirTenant(t *testing.T) {
 	}
 }
 
-// The silence of a tenant beyond its quota is dropped, and does not hold up that of others.
+// The silence of a tenant beyond its quota waits, and does not hold up that of others.
 func TestSilenceNextToATenantBeyondItsQuota(t *testing.T) {
 	t.Parallel()
 	n := fresh(t, quick, func(c *Config) { c.MaxMemory = 0 })
@@ -171,8 +171,8 @@ func TestSilenceNextToATenantBeyondItsQuota(t *testing.T) {
 	n.decide(m.ID, "C1", travel)
 	due, _ := n.local.pending.Due(now()+2*learn.DefaultRewardWindow, func(string, string) bool { return true })
 	due.Silent = append(due.Silent, pending.Match{ID: "d", TenantID: "large", Tenant: n.Machine.Directory.Tenants()["large"].Ordinal, CustomerID: "C3"})
-	if err := n.Outcomes.ProposeSilence(n.ctx, &due); err != nil || n.Memory.Refusals.Load() == 0 {
-		t.Errorf("got %v after %d refusals, want no error after some", err, n.Memory.Refusals.Load())
+	if err := n.Outcomes.ProposeSilence(n.ctx, &due); !core.OverQuota(err) || len(due.Silent) != 1 {
+		t.Errorf("got %v and %d decisions that wait, want the refusal of one", err, len(due.Silent))
 	}
 	if n.count() != 1 {
 		t.Errorf("the other tenant has %d interactions, want its silence", n.count())

@@ -3,16 +3,20 @@ package engine
 import (
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/offers"
+	"github.com/praetor-engine/praetor/internal/pending"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
@@ -26,6 +30,10 @@ func TestAnOutageOfWritesKeepsRatesTrue(t *testing.T) {
 		{name: "all answers reach other nodes", length: 20_000, elsewhere: 30, counted: 200, trained: 100},
 		{name: "one answer reaches another node", length: 20_000, elsewhere: 1, counted: 200, trained: 100},
 		{name: "one slow answer is rejoined", length: 20_000, slow: 1, counted: 200, trained: 100},
+		{name: "a stuck move", refuse: stuckMove, length: 20_000, counted: 200, trained: 100},
+		{name: "a stuck move and a restart", refuse: stuckMove, length: 20_000, retry: true, restart: true, counted: 200, trained: 100},
+		{name: "a short move", refuse: stuckMove, length: 5000, retry: true, counted: 300, trained: 300},
+		{name: "beyond the quota", refuse: noRoom, length: 20_000, counted: 200, trained: 100},
 		{name: "change of leader", length: 5000, retry: true, counted: 300, trained: 300},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -41,11 +49,29 @@ type outageCase struct {
 	retry, restart   bool
 	elsewhere, slow  int    // answers that another node records in the outage, and after it
 	counted, trained uint64 // decisions
+	// refuse begins or ends an outage of the tenant alone; nil: it is one of the node.
+	refuse func(n *node, begin bool)
 }
+
+func stuckMove(n *node, begin bool) {
+	if begin {
+		n.place(catalogue.Copying, catalogue.Leaving, catalogue.Left)
+	} else {
+		n.place(catalogue.Home)
+	}
+}
+
+func noRoom(n *node, begin bool) {
+	if n.Memory.Room.Store(1 << 40); begin {
+		n.Memory.Room.Store(-1 << 40)
+	}
+}
+
+func withoutMemoryLimit(c *Config) { c.MaxMemory = 0 }
 
 func (c outageCase) test(t *testing.T, clientIDs bool) {
 	t.Parallel()
-	n := fresh(t).naming(clientIDs)
+	n := fresh(t, withoutMemoryLimit).naming(clientIDs)
 	n.Outcomes.RecordSilence(n.ctx, now())
 	m := n.model("m", decision.ThompsonBandit, "learningConfig", `{"reward":{"silence":"negative"}}`)
 	x := n.experiment(definition("e", "active", m.ID, 100, n.model("other", decision.ThompsonBandit, "family", `"`+m.Family+`"`).ID, 0))
@@ -65,13 +91,27 @@ func (c outageCase) test(t *testing.T, clientIDs bool) {
 	watch := outcomes.NewOutages(n.Outcomes)
 	watch.Look(Moment{At: began}, true)
 	refused := decide(began + 2000)
-	watch.Look(Moment{At: ended}, false)
+	if c.refuse != nil {
+		c.refuse(n, true)
+	}
+	watch.Look(Moment{At: ended}, c.refuse != nil)
+	if c.refuse != nil {
+		n.Outcomes.RecordSilence(n.ctx, ended+learn.DefaultRewardWindow) // all windows end in the outage
+	}
 	if c.elsewhere > 0 {
 		n.recordUnjoined(refused[:c.elsewhere]...)
 	}
 	if c.restart {
 		n = n.restart(t).naming(clientIDs)
-		until(t, n.ctx, func() bool { return n.local.progress.Outage().Until != 0 || len(n.losses()) > 0 })
+	}
+	if c.refuse != nil {
+		c.refuse(n, false)
+	}
+	if c.restart {
+		until(t, n.ctx, func() bool {
+			n.Outcomes.RecordSilence(n.ctx, now())
+			return len(n.losses()) > 0
+		})
 	} else {
 		watch.Look(Moment{At: ended}, true)
 	}
@@ -130,7 +170,7 @@ func TestAnImportOfTheAnswersOfAnOutage(t *testing.T) {
 	if err := n.Barrier(n.ctx); err != nil {
 		t.Fatal(err)
 	}
-	n.local.pending.BeginOutage(now())
+	n.local.pending.BeginOutage(pending.AllTenants, now())
 	o := outcome("accept", "c", travel.ID)
 	o.DecisionID, o.ModelID, o.Attributes, o.ImportID = n.decisionID(), m.ID, number("age", 38), "refused"
 	n.answer(scoring.Request{Family: m.Family, DecisionID: o.DecisionID, CustomerID: o.CustomerID, Offers: []scoring.Offer{travel}})
@@ -156,5 +196,90 @@ func TestClientsHaveTimeToRetryAfterAnOutage(t *testing.T) {
 	}
 	if n.Outcomes.RecordSilence(n.ctx, end+31_000); n.Outcomes.Silent.Load() != 90 {
 		t.Errorf("got %d silent decisions after that, want 90", n.Outcomes.Silent.Load())
+	}
+}
+
+// A tenant whose outcomes are refused holds up neither the silence nor the rejoins of another. Its own come later.
+func TestATenantsOutageHoldsUpNoOther(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	n.Outcomes.RecordSilence(n.ctx, now()) // from here on it looks for outcomes to rejoin
+	n.newTenant("other")
+	own, end := n.tenant, now()+2*learn.DefaultRewardWindow
+	models := map[string]*catalogue.Model{}
+	for _, n.tenant = range []string{"other", own} {
+		models[n.tenant] = n.model("m", decision.ThompsonBandit, "learningConfig", `{"reward":{"silence":"negative"}}`)
+		for i := range 49 {
+			n.decide(models[n.tenant].ID, fmt.Sprint("c", i), travel)
+		}
+	}
+	o := outcome("accept", "c", travel.ID)
+	o.DecisionID, _ = n.decide(models[own].ID, "c", travel)
+	o.At = int64(now())
+	n.recordUnjoined(o)
+	stuckMove(n, true)
+	n.Outcomes.RecordSilence(n.ctx, end)
+	if n.tenant = "other"; n.count() != 49 {
+		t.Errorf("the other tenant has %d silent decisions, want 49", n.count())
+	}
+	n.tenant = own
+	stuckMove(n, false)
+	n.Outcomes.RecordSilence(n.ctx, end)
+	got := n.answer(scoring.Request{ModelID: models[own].ID, Offer: scoring.Offer{ID: travel.ID}, Explain: true}).Arms[0].Mean
+	if want := 2.0 / 52; n.count() != 50 || math.Abs(got-want) > 1e-4 {
+		t.Errorf("after its outage the tenant has %d interactions and expects %.4f, want 50 and %.4f", n.count(), got, want)
+	}
+}
+
+// A crash loses the silence that was set aside. That is a loss for its tenant, and not for the others.
+func TestACrashInATenantsOutage(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	own, made := n.tenant, now()-2*learn.DefaultRewardWindow
+	m := n.model("m", decision.ContextualBandit)
+	stuckMove(n, true)
+	n.answer(scoring.Request{ModelID: m.ID, At: made, CustomerID: "c", Offers: []scoring.Offer{travel}})
+	until(t, n.ctx, func() bool {
+		n.Outcomes.RecordSilence(n.ctx, now())
+		return len(n.local.pending.Aside()) == 1
+	})
+	n.Outcomes.RecordSilence(n.ctx, now())
+	path := filepath.Join(n.dir, "pending.progress")
+	n.stop()
+	progress := must(os.ReadFile(path))
+	progress[len(progress)-1] = 0 // not saved
+	if err := os.WriteFile(path, progress, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n = start(t, n.dir, n.options...)
+	until(t, n.ctx, func() bool {
+		n.Outcomes.RecordSilence(n.ctx, now())
+		return n.local.progress.Reported()
+	})
+	end := made + learn.DefaultRewardWindow
+	if all := n.losses(); len(all) != 2 || all[0].TenantID != own || all[0].Through >= end || all[1].TenantID != "" || all[1].Through <= end {
+		t.Errorf("got the losses %+v, want one before %d for the tenant and a later one for all", all, end)
+	}
+}
+
+// A tenant that grows by outcomes stops just below its quota. Its outage lasts until an outcome fits.
+func TestAnOutageJustBelowTheQuota(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, withoutMemoryLimit)
+	m := n.model("m", decision.ContextualBandit)
+	n.decide(m.ID, "C1", travel)
+	n.Memory.Watch(n.Log)
+	own := n.Machine.Shares.Account(n.tenant).Bytes()
+	n.Memory.Room.Store(n.Machine.Shares.Charged() + own/4 + 10_000)
+	if _, _, err := n.Outcomes.Respond(n.ctx, n.w(), now(), wide(0, 1), nil); !core.OverQuota(err) || n.Memory.Left(n.tenant) <= 0 {
+		t.Fatalf("got %v with %d bytes left, want a refusal with some", err, n.Memory.Left(n.tenant))
+	}
+	end := now() + 2*learn.DefaultRewardWindow
+	if n.Outcomes.RecordSilence(n.ctx, end); n.count() != 0 {
+		t.Errorf("got %d silent decisions while answers are refused, want none", n.count())
+	}
+	noRoom(n, false)
+	if n.Outcomes.RecordSilence(n.ctx, end); n.count() != 1 {
+		t.Errorf("got %d silent decisions after that, want 1", n.count())
 	}
 }

@@ -183,7 +183,8 @@ func TestWhatIsLearnedDoesNotDependOnTheDecidingNode(t *testing.T) {
 	caughtUp(n)
 	until(t, n.ctx, func() bool {
 		n.Outcomes.RecordSilence(n.ctx, now())
-		return n.local.progress.Rejoined() >= n.Machine.Unjoined.Load()
+		index, behind := n.local.progress.Rejoined()
+		return len(behind) == 0 && index >= n.Machine.Unjoined.Load()
 	})
 	for _, c := range cells {
 		if lead.tenant = c.tenant; c.fields == "undone" {

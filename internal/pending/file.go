@@ -177,7 +177,7 @@ func (s *Store) Unload() {
 func (sh *shard) take(c *chunk, window decision.Time) {
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	q := sh.queue(window, false)
+	q := sh.queue(queueKey{window: window})
 	q.chunks = append(q.chunks, c)
 	sh.add(c)
 	for at := c.next; at < len(c.data); {

@@ -33,7 +33,7 @@ type Match struct {
 	Ambiguous bool
 	// Own: the key that sends the outcome chose the decision's id.
 	Own bool
-	// InOutage: the decision was made while its node took no writes.
+	// InOutage: the decision was made while its node refused its outcomes.
 	InOutage bool
 }
 
@@ -169,13 +169,14 @@ const maxDue = 500
 
 // Due returns the next decisions whose windows have ended at a steady time, of which asks names
 // the families whose models learn from silence. They are remembered until Done. It must
-// not be called again before that, and ok is false when there is none.
-func (s *Store) Due(now decision.Time, asks func(tenantID, family string) bool) (d Due, ok bool) {
+// not be called again before that, and ok is false when there is none. Of these families, the decisions
+// of the waiting tenants are set aside, until a call that does not name the tenant.
+func (s *Store) Due(now decision.Time, asks func(tenantID, family string) bool, waiting ...uint32) (d Due, ok bool) {
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.mu.Lock()
-		for _, q := range sh.queues {
-			if d := sh.due(q, now, asks); d.count > 0 {
+		for _, q := range sh.queues { // they change only in a turn that returns
+			if d := sh.due(q, now, asks, waiting); d.count > 0 {
 				sh.mu.Unlock()
 				return d, true
 			}
@@ -185,8 +186,14 @@ func (s *Store) Due(now decision.Time, asks func(tenantID, family string) bool) 
 	return d, false
 }
 
-func (sh *shard) due(q *queue, now decision.Time, asks func(tenantID, family string) bool) Due {
+func (sh *shard) due(q *queue, now decision.Time, asks func(tenantID, family string) bool, waiting []uint32) Due {
 	d := Due{Window: q.window, shard: sh, queue: q}
+	if q.aside != 0 && slices.Contains(waiting, q.aside) {
+		if !q.marked {
+			return d
+		}
+		now, asks = now-maxAside, func(_, _ string) bool { return false }
+	}
 	for _, c := range q.chunks {
 		next := c.next
 		for at, ok := c.decision(); ok && d.count < maxDue; at, ok = c.decision() {
@@ -195,7 +202,9 @@ func (sh *shard) due(q *queue, now decision.Time, asks func(tenantID, family str
 				c.next = next
 				return d
 			}
-			if m, silent := sh.silent(&v, c, at, asks); silent {
+			if slices.Contains(waiting, v.tenant) && asks(v.tenantID, v.family()) && sh.knows(&v, c, at) {
+				sh.setAside(c, at, q.window) // also with a label: its outcome may wait for a rejoin
+			} else if m, silent := sh.silent(&v, c, at, asks); silent {
 				_, flags, _ := c.head(at)
 				c.data[flags] = withComing(c.data[flags])
 				d.Silent = append(d.Silent, m)
@@ -245,6 +254,7 @@ func (s *Store) Done(d Due) {
 		c.skip()
 		d.count--
 	}
+	sh.removeIfEmpty(d.queue)
 }
 
 func (sh *shard) removeFirst(q *queue) {

@@ -17,9 +17,9 @@ func TestAnOutageMarksItsDecisions(t *testing.T) {
 	for i := range 300 {
 		switch i {
 		case 200:
-			s.BeginOutage(50)
+			s.BeginOutage(AllTenants, 50)
 		case 250:
-			s.EndOutage()
+			s.EndOutage(AllTenants)
 		}
 		d = newDecision(s, decision.Time(i), rng)
 		d.CustomerID = strings.Repeat("c", 500) // so that a queue has several chunks

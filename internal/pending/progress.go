@@ -2,13 +2,16 @@ package pending
 
 import (
 	"encoding/binary"
+	"encoding/json"
 	"errors"
+	"maps"
 	"math"
 	"os"
 	"sync"
 	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/durable"
 )
 
 // Progress is a small file from which a node learns, when it starts, whether it lost decisions, and
@@ -21,6 +24,8 @@ import (
 //
 // A node that stops writes a second file, with the ending ".rejoined": see Rejoined; 8 bytes, little endian.
 // With an outage that it has not reported it writes a third, ".outage": Since and Until, in the same form.
+//
+// Tenants whose outcomes the node refuses fall behind. They are in ".tenants": see behind.
 type Progress struct {
 	mu               sync.Mutex
 	path             string
@@ -29,22 +34,32 @@ type Progress struct {
 	resumed          bool // the node stopped before, and saved its decisions
 	reported         atomic.Bool
 	rejoined         uint64
+	behind           behind
 
 	outageMu sync.Mutex // not mu, which is held while a report waits for the log
-	outage   Outage
+	outages  map[uint32]Outage
+}
+
+// behind has the tenants that are not as far as the node, by their numbers. It is stored as JSON.
+type behind struct {
+	Through map[uint32]decision.Time `json:"through,omitempty"`
+	// These count only after a stop.
+	Rejoined map[uint32]uint64 `json:"rejoined,omitempty"`
+	Outages  map[uint32]Outage `json:"outages,omitempty"`
 }
 
 const (
 	progressSize   = 9
 	rejoinedEnding = ".rejoined"
 	outageEnding   = ".outage"
+	tenantsEnding  = ".tenants"
 	notYet         = math.MaxUint64 // Rejoined of a node that started without decisions, until it is set
 )
 
 // OpenProgress reads the file and marks the node as running. loaded is false when decisions were
 // saved and could not be read. The Progress can be used after an error too.
 func OpenProgress(path string, now decision.Time, loaded bool) (*Progress, error) {
-	p := &Progress{path: path, through: now, started: now}
+	p := &Progress{path: path, through: now, started: now, outages: map[uint32]Outage{}}
 	if b, err := os.ReadFile(path); err == nil && len(b) == progressSize {
 		p.through, p.lost = decision.Time(binary.LittleEndian.Uint64(b)), b[8] != 1 || !loaded
 		p.resumed = !p.lost
@@ -55,7 +70,33 @@ func OpenProgress(path string, now decision.Time, loaded bool) (*Progress, error
 	} else if b, err := os.ReadFile(path + rejoinedEnding); err == nil && len(b) == 8 {
 		p.rejoined = binary.LittleEndian.Uint64(b)
 	}
-	return p, errors.Join(p.loadOutage(), p.write(0, os.O_SYNC))
+	return p, errors.Join(p.loadBehind(), p.loadOutage(), p.write(0, os.O_SYNC))
+}
+
+func (p *Progress) loadBehind() error {
+	b, err := os.ReadFile(p.path + tenantsEnding)
+	if err != nil {
+		return nil // no tenant was behind
+	}
+	if err = json.Unmarshal(b, &p.behind); p.resumed {
+		maps.Copy(p.outages, p.behind.Outages)
+	} else {
+		p.behind.Rejoined = nil
+	}
+	return err
+}
+
+func (p *Progress) saveBehind(b behind) error {
+	path := p.path + tenantsEnding
+	b.Outages = p.Outages()
+	if delete(b.Outages, AllTenants); len(b.Through)+len(b.Rejoined)+len(b.Outages) == 0 {
+		return os.RemoveAll(path)
+	}
+	form, err := json.Marshal(b)
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(path, path+".new", form)
 }
 
 // Reported reports whether the log has every loss of the node's decisions. After a restart that
@@ -73,37 +114,44 @@ func (p *Progress) Lose() {
 }
 
 // Report calls f if decisions were lost, until it succeeds once: those that were made before
-// started, and whose windows ended after through.
-func (p *Progress) Report(f func(through, started decision.Time) (done bool)) {
+// started, and whose windows ended after through. Some tenants have an earlier time of their own.
+func (p *Progress) Report(f func(through, started decision.Time, tenants map[uint32]decision.Time) (done bool)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.lost = p.lost && !f(p.through, p.started)
+	p.lost = p.lost && !f(p.through, p.started, p.behind.Through)
 }
 
-// Advance notes that silence is recorded up to a time. The file keeps a loss until it is reported.
-func (p *Progress) Advance(through decision.Time) error {
+// Advance notes that silence is recorded up to a time, and for some tenants up to an earlier one. The file
+// keeps a loss until it is reported.
+func (p *Progress) Advance(through decision.Time, tenants map[uint32]decision.Time) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.lost {
 		return nil
 	}
-	p.through = through
 	p.reported.Store(true)
+	if !maps.Equal(tenants, p.behind.Through) {
+		if err := p.saveBehind(behind{Through: tenants}); err != nil {
+			return err
+		}
+	}
+	p.through, p.behind.Through = through, tenants
 	return p.write(0, 0)
 }
 
-// Rejoined returns the log index up to which no outcome waits for this node to join it.
-func (p *Progress) Rejoined() uint64 {
+// Rejoined returns the log index up to which no outcome waits for this node to join it, and the
+// tenants that have a lower one. The map must not be changed.
+func (p *Progress) Rejoined() (index uint64, tenants map[uint32]uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.rejoined
+	return p.rejoined, p.behind.Rejoined
 }
 
 // SetRejoined sets what Rejoined returns.
-func (p *Progress) SetRejoined(index uint64) {
+func (p *Progress) SetRejoined(index uint64, tenants map[uint32]uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.rejoined = index
+	p.rejoined, p.behind.Rejoined = index, tenants
 }
 
 // Saved notes that the node stops and has saved its decisions.
@@ -116,7 +164,7 @@ func (p *Progress) Saved() error {
 	if p.rejoined == notYet {
 		p.rejoined = 0
 	}
-	return errors.Join(p.saveOutage(), os.WriteFile(p.path+rejoinedEnding, binary.LittleEndian.AppendUint64(nil, p.rejoined), 0o600), p.write(1, os.O_SYNC))
+	return errors.Join(p.saveBehind(p.behind), p.saveOutage(), os.WriteFile(p.path+rejoinedEnding, binary.LittleEndian.AppendUint64(nil, p.rejoined), 0o600), p.write(1, os.O_SYNC))
 }
 
 func (p *Progress) write(saved byte, flag int) error {

@@ -192,13 +192,19 @@ func (v *view) family() string {
 func (v view) customer() string { return v.body.String() }
 
 // madeBy reports whether a key chose the decision's id.
-func (v *view) madeBy(keyID string) bool {
+func (v *view) madeBy(keyID string) bool { return keyID != "" && v.keyID() == keyID }
+
+// keyID returns Decision.KeyID; it shares the chunk's memory.
+func (v *view) keyID() string {
 	model := v.model
 	for range 5 { // model, family, variant, experiment, channel
 		_ = model.String()
 	}
 	model.Uvarint()
-	return model.Len() > 0 && model.String() == keyID
+	if model.Len() == 0 {
+		return ""
+	}
+	return model.String()
 }
 
 // part reads a reference and returns a reader of what it refers to.

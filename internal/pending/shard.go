@@ -1,6 +1,7 @@
 package pending
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -21,10 +22,17 @@ type shard struct {
 
 type place struct{ slot, at uint32 }
 
+// queueKey says which decisions a queue has.
+type queueKey struct {
+	window decision.Time
+	moved  bool   // from another cluster: they are older than what was added here before
+	aside  uint32 // the tenant whose decisions were set aside (aside.go); 0: those of all tenants
+	marked bool   // they had the mark of an outage when they were set aside
+}
+
 // queue is the decisions of one window.
 type queue struct {
-	window decision.Time
-	moved  bool     // from another cluster: they are older than what was added here before
+	queueKey
 	chunks []*chunk // oldest first; decisions are added to the last
 
 	removed uint64       // chunks that were removed from the front
@@ -40,16 +48,20 @@ func (s *Store) chunkSize() int {
 }
 
 func (sh *shard) put(hash uint64, window decision.Time, moved bool, r *record, u *usage) {
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	sh.append(hash, queueKey{window: window, moved: moved}, r, u)
+}
+
+func (sh *shard) append(hash uint64, key queueKey, r *record, u *usage) {
 	need := r.room()
 	if need > maxChunk {
 		return
 	}
-	sh.mu.Lock()
-	defer sh.mu.Unlock()
-	q := sh.queue(window, moved)
+	q := sh.queue(key)
 	c := q.last()
 	if c == nil || c.parts == nil || cap(c.data)-len(c.data) < need {
-		c = sh.newChunk(need)
+		c = sh.newChunk(q, need)
 		q.chunks = append(q.chunks, c)
 	}
 	at := c.put(r)
@@ -70,14 +82,17 @@ func (sh *shard) enter(hash uint64, at place, size int, u *usage) {
 // costOf is what a decision counts for its tenant.
 func costOf(body int) int64 { return int64(body) + indexCost }
 
-func (sh *shard) queue(window decision.Time, moved bool) *queue {
+func (sh *shard) queue(key queueKey) *queue {
 	for _, q := range sh.queues {
-		if q.window == window && q.moved == moved {
+		if q.queueKey == key {
 			return q
 		}
 	}
-	q := &queue{window: window, moved: moved}
-	sh.queues = append(sh.queues, q)
+	q, at := &queue{queueKey: key}, len(sh.queues)
+	if key.aside != 0 {
+		at = 0 // Load joins the queues of a window in this order, and these are the oldest
+	}
+	sh.queues = slices.Insert(sh.queues, at, q)
 	return q
 }
 
@@ -89,10 +104,13 @@ func (q *queue) last() *chunk {
 }
 
 // newChunk returns an empty chunk with room for a record.
-func (sh *shard) newChunk(need int) *chunk {
-	c := sh.spare
-	if sh.spare = nil; c == nil || cap(c.data) < need {
-		c = &chunk{data: make([]byte, 0, max(sh.store.chunkSize(), need)), parts: make([]uint32, partSlots)}
+func (sh *shard) newChunk(q *queue, need int) (c *chunk) {
+	size := asideChunk
+	if q.aside == 0 {
+		size, c, sh.spare = sh.store.chunkSize(), sh.spare, nil
+	}
+	if c == nil || cap(c.data) < need {
+		c = &chunk{data: make([]byte, 0, max(size, need)), parts: make([]uint32, partSlots)}
 	}
 	sh.add(c)
 	return c

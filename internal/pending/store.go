@@ -73,8 +73,8 @@ type Store struct {
 	node    uint32
 	clock   clock
 	shards  [shardCount]shard
-	encode  sync.Pool     // of *record
-	flags   atomic.Uint32 // of new decisions
+	encode  sync.Pool   // of *record
+	outage  atomic.Bool // of the whole node
 
 	used    atomic.Int64 // bytes
 	tenants sync.Map     // number → *usage
@@ -92,6 +92,7 @@ type Store struct {
 type usage struct {
 	tenant uint32
 	bytes  atomic.Int64
+	outage atomic.Bool // of this tenant alone
 }
 
 // New returns an empty store.
@@ -161,7 +162,13 @@ func Mark(family string) uint16 { return uint16(hashOf(0, family)) }
 // Remember keeps a decision until its window ends. It copies what it keeps, waits for
 // nothing but a short lock, and does not allocate in the steady state. When memory runs
 // short it keeps a sample, see DESIGN.md.
-func (s *Store) Remember(d *Decision) { s.remember(d, byte(s.flags.Load()), false) }
+func (s *Store) Remember(d *Decision) {
+	var flags byte
+	if s.outage.Load() || s.usage(d.Tenant).outage.Load() {
+		flags = flagOutage
+	}
+	s.remember(d, flags, false)
+}
 
 func (s *Store) remember(d *Decision, flags byte, moved bool) {
 	u := s.usage(d.Tenant)

@@ -26,7 +26,7 @@ type lost struct {
 
 // unreported returns the loss of a node's last crash, if the log does not have it yet.
 func unreported(p *pending.Progress) (all []loss.Loss) {
-	p.Report(func(through, started decision.Time) bool {
+	p.Report(func(through, started decision.Time, _ map[uint32]decision.Time) bool {
 		all = []loss.Loss{{Through: through, Started: started}}
 		return false
 	})

@@ -59,7 +59,7 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 	for node, p := range a.nodes {
 		switch away := now - p.seen; {
 		case !present[node]:
-			if a.reported(node.id, p) || s.Leads() && s.reportLoss(ctx, node.id, p.seen-loss.Lag/2, now) {
+			if a.reported(node.id, p) || s.Leads() && s.reportLoss(ctx, node.id, "", p.seen-loss.Lag/2, now) {
 				delete(a.nodes, node)
 			}
 		case p.reported != nil && away >= core.MinAbsence && away <= maxAbsence && s.Leads() && s.Level() >= loss.LevelAbsence:

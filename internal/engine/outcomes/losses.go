@@ -64,15 +64,21 @@ func (s *Outcomes) reportLossesFirst(ctx context.Context) {
 // reportLosses replicates which decisions were lost before the start: those of this node, and those
 // of the members that a restore or a recovery left behind. The node must be ready.
 func (s *Outcomes) reportLosses(ctx context.Context) {
-	s.progress.Report(func(through, started decision.Time) bool {
-		return s.reportLoss(ctx, s.NodeID, through, started+s.pending.Now().Steps) // the clock may have been wrong at the start
+	s.progress.Report(func(through, started decision.Time, tenants map[uint32]decision.Time) bool {
+		started += s.pending.Now().Steps // the clock may have been wrong at the start
+		for tenant, through := range tenants {
+			if id, ok := s.tenantID(tenant); ok && !s.reportLoss(ctx, s.NodeID, id, through-loss.Lag, started) {
+				return false
+			}
+		}
+		return s.reportLoss(ctx, s.NodeID, "", through, started)
 	})
 	if s.start.members.Load() {
 		return
 	}
 	lost, err := s.LostMembers.Read()
 	for _, id := range lost.IDs { // all founders of a restored cluster report the same, which counts once
-		if at := decision.Time(lost.At); !s.reportLoss(ctx, id, at-loss.Lag, at) {
+		if at := decision.Time(lost.At); !s.reportLoss(ctx, id, "", at-loss.Lag, at) {
 			return
 		}
 	}
@@ -85,23 +91,31 @@ func (s *Outcomes) reportLosses(ctx context.Context) {
 	s.start.members.Store(true)
 }
 
-// reportLoss replicates that a node lost decisions, and reports whether that is done. It waits for the
+// reportLoss replicates that a node lost decisions of a tenant, or of all, and reports whether that is done. It waits for the
 // cluster's level: the command would end the time in which an upgrade can be rolled back.
-func (s *Outcomes) reportLoss(ctx context.Context, node string, through, started decision.Time) bool {
-	if !s.Machine.Directory.SilentFamilies().Any() {
+func (s *Outcomes) reportLoss(ctx context.Context, node, tenantID string, through, started decision.Time) bool {
+	if !s.Machine.Directory.SilentFamilies().Any() || tenantID != "" && s.Level() < loss.LevelMoved {
 		return true
 	}
 	if s.Level() < loss.Level {
 		return false
 	}
-	lost := loss.Loss{Node: decision.NodeNumber(node), Through: through, Started: started}
+	lost := loss.Loss{Node: decision.NodeNumber(node), TenantID: tenantID, Through: through, Started: started}
 	if s.Level() >= command.LevelOutage {
 		lost.Reported = decision.Time(s.Node.Now())
 	}
-	if _, _, err := core.Do[machine.Nothing](ctx, s.Core, &command.Header{Kind: loss.KindReport}, lost); err != nil {
+	h := &command.Header{Kind: loss.KindReport}
+	if tenantID != "" {
+		h.Level = loss.LevelMoved
+	}
+	if _, _, err := core.Do[machine.Nothing](ctx, s.Core, h, lost); err != nil {
 		s.Log.Debug().Err(err).Msg("the loss of decisions waits to be recorded")
 		return false
 	}
-	s.Log.Warn().Str("member", node).Stringer("at", through).Msg("a node lost its pending decisions; experiments and trainings of models that learn from silence leave them out")
+	line := s.Log.Warn().Str("member", node).Stringer("at", through)
+	if tenantID != "" {
+		line = line.Str("tenant", tenantID)
+	}
+	line.Msg("a node lost its pending decisions; experiments and trainings of models that learn from silence leave them out")
 	return true
 }

@@ -25,10 +25,13 @@ type Outcomes struct {
 	decisions   *decisionlog.Log
 	marks       marks
 	start       start
-	grace       atomic.Pointer[grace] // after an outage
+	refusals    refusals
 }
 
 // New returns what records outcomes on a node.
 func New(on *core.Core, models *registry.Registry, tests *experiments.Experiments, remembered *pending.Store, progress *pending.Progress, decisions *decisionlog.Log) *Outcomes {
-	return &Outcomes{Core: on, registry: models, experiments: tests, pending: remembered, progress: progress, decisions: decisions}
+	return &Outcomes{
+		Core: on, registry: models, experiments: tests, pending: remembered, progress: progress, decisions: decisions,
+		refusals: refusals{graces: map[uint32]grace{}, needs: map[string]need{}},
+	}
 }

@@ -2,8 +2,10 @@ package outcomes
 
 import (
 	"context"
+	"strings"
 
 	"github.com/praetor-engine/praetor/internal/admission"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 )
 
@@ -68,11 +70,24 @@ func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, families i
 	if place.Waited && p.valid > 1 && bytes > s.Memory.Left(tenant) { // a smaller portion may still fit
 		return 0, nil, core.Receipt{}, nil
 	}
-	if err := s.Memory.Admit(tenant, bytes); err != nil {
+	if err := s.admit(tenant, &outcomes[0], bytes); err != nil {
 		return 0, nil, core.Receipt{}, err
 	}
 	results, receipt, err := s.proposeOutcomes(ctx, w, outcomes, checked, p.valid)
 	return p.end, results, receipt, err
+}
+
+// admit refuses outcomes that the memory has no room for. See overQuota for what it notes.
+func (s *Outcomes) admit(tenant string, first *Input, bytes int64) error {
+	err := s.Memory.Admit(tenant, bytes)
+	switch {
+	case first.Type == decision.NoResponse || first.Original != nil: // not from a client
+	case err == nil:
+		s.refusals.setNeed(tenant, need{})
+	case core.OverQuota(err):
+		s.refusals.setNeed(strings.Clone(tenant), need{bytes, s.pending.Now().Steady() + needTime})
+	}
+	return err
 }
 
 // cut returns a portion of at most so many outcomes and weights. The first outcome is in it,

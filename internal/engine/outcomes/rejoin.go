@@ -21,25 +21,45 @@ const maxRejoins = 500
 // clock may be slow, or have only seconds.
 const maxEarly = 60_000
 
-// rejoin joins the outcomes that came while this node was away. It reports false if it must be tried
-// again before silence is recorded.
-func (s *Outcomes) rejoin(ctx context.Context) bool {
-	after, through := s.progress.Rejoined(), s.Machine.History.Applied()
-	if s.Machine.Unjoined.Load() > after && s.pending.Stats().Decisions > 0 {
-		if s.Level() < command.LevelRejoin {
-			return true // those whose windows are still open at the end of the upgrade are joined then
+// rejoin joins the outcomes that came while this node was away. It leaves those of the waiting tenants for
+// later, and adds the tenants for which it fails. It reports false if it has failed for one.
+func (s *Outcomes) rejoin(ctx context.Context, waiting map[uint32]bool) (ok bool) {
+	all, behind := s.progress.Rejoined()
+	through := s.Machine.History.Applied()
+	unjoined := s.Machine.Unjoined.Load() > all && s.pending.Stats().Decisions > 0
+	if !unjoined && len(behind) == 0 {
+		s.progress.SetRejoined(through, nil)
+		return true
+	}
+	if s.Level() < command.LevelRejoin {
+		return true // those whose windows are still open at the end of the upgrade are joined then
+	}
+	ok, left := true, map[uint32]uint64{}
+	for _, t := range s.Machine.Directory.Tenants() {
+		after, late := behind[t.Ordinal]
+		if !late {
+			if after = all; !unjoined {
+				continue
+			}
 		}
-		for _, t := range s.Machine.Directory.Tenants() {
+		if !waiting[t.Ordinal] {
 			if err := s.rejoinTenant(ctx, &t, after, through); err != nil && ctx.Err() == nil && decision.KindOf(err) == decision.KindInternal {
 				s.Log.Warn().Err(err).Str("tenant", t.ID).Msg("outcomes that came while this node was away stay without their decisions")
 			} else if err != nil {
 				s.Log.Debug().Err(err).Str("tenant", t.ID).Msg("outcomes wait to be joined to their decisions")
-				return false
+				waiting[t.Ordinal], ok = true, false
+				if ctx.Err() != nil || s.TakesWrites() != nil {
+					waiting[pending.AllTenants] = true
+					return false
+				}
 			}
 		}
+		if waiting[t.Ordinal] {
+			left[t.Ordinal] = after
+		}
 	}
-	s.progress.SetRejoined(through)
-	return true
+	s.progress.SetRejoined(through, left)
+	return ok
 }
 
 // rejoinTenant rejoins the outcomes between two log indexes. It may be repeated: the log takes each once.

@@ -3,6 +3,8 @@ package outcomes
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -25,44 +27,54 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 	}
 	asks := s.Machine.Directory.SilentFamilies()
 	s.reportLosses(ctx)
-	if !s.reportOutage(ctx) {
-		return
-	}
-	now = s.closing(now)
-	for ctx.Err() == nil && s.rejoin(ctx) {
-		due, ok := s.pending.Due(now, asks.Has)
+	waiting := s.refusedTenants() // their silence is set aside, and holds up no other
+	s.reportOutages(ctx, waiting)
+	now = s.refusals.closing(now, waiting)
+	for ctx.Err() == nil && !waiting[pending.AllTenants] {
+		if !s.rejoin(ctx, waiting) {
+			continue
+		}
+		due, ok := s.pending.Due(now, asks.Has, slices.Collect(maps.Keys(waiting))...)
 		if !ok {
-			if err := s.progress.Advance(s.pending.Through(now)); err != nil {
+			if err := s.progress.Advance(s.pending.Through(now), s.pending.Aside()); err != nil {
 				s.Log.Debug().Err(err).Msg("cannot note how far silence is recorded")
 			}
 			return
 		}
 		if err := s.ProposeSilence(ctx, &due); err != nil {
 			s.Log.Debug().Err(err).Int("decisions", len(due.Silent)).Msg("the silence of decisions waits to be recorded")
-			return
+			for i := range due.Silent {
+				waiting[due.Silent[i].Tenant] = true
+			}
+			if s.TakesWrites() != nil {
+				return
+			}
+		} else if s.rejoin(ctx, waiting) { // a node that was paused has only now applied what came before its silence
+			s.pending.Done(due)
 		}
-		if !s.rejoin(ctx) { // a node that was paused has only now applied what came before its silence
-			return
-		}
-		s.pending.Done(due)
 	}
 }
 
 // ProposeSilence records the silent decisions. After an error, those that were recorded are not
-// due again.
+// due again, and due has only the others.
 func (s *Outcomes) ProposeSilence(ctx context.Context, due *pending.Due) error {
 	errs := s.proposeJoined(ctx, due.Silent, func(i int) decision.Outcome {
 		return decision.Outcome{Type: decision.NoResponse, At: int64(due.Silent[i].At + due.Window)}
 	})
 	failure := cmp.Or(errs...)
+	var left []pending.Match
 	for i, err := range errs {
 		if err != nil {
+			left = append(left, due.Silent[i])
 			continue
 		}
 		s.Silent.Add(1)
 		if m := &due.Silent[i]; failure != nil {
 			s.pending.Label(m.Tenant, m.TenantID, m.ID, m.At+due.Window, false, func(family string) bool { return family == m.Family })
 		}
+	}
+	if failure != nil {
+		due.Silent = left
 	}
 	return failure
 }
@@ -102,9 +114,8 @@ func (s *Outcomes) proposeJoined(ctx context.Context, decisions []pending.Match,
 				errs[i] = nil // the tenant is gone, or the log refused it
 			} else if kind == decision.KindTooLarge {
 				refusal, errs[i] = errs[i], nil
-			} else if core.OverQuota(errs[i]) && !outcomes[k].Provisional {
-				// It would hold up the silence of all tenants. And as the tenant's answers are refused
-				// too, its silence alone would teach the models that nobody answers.
+			} else if core.OverQuota(errs[i]) && !outcomes[k].Provisional && !s.overQuota(id) {
+				// The tenant's answers fit and this does not. It would hold up all the tenant's silence.
 				full, errs[i] = errs[i], nil
 			}
 		}
@@ -132,14 +143,17 @@ func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
 	defer cancel()
 	asks, tenants := s.Machine.Directory.SilentFamilies(), s.Machine.Directory.Tenants()
 	date := now + s.pending.Now().Steps
-	overQuota := map[string]bool{} // the other tenants go on
+	if !asks.Any() {
+		return
+	}
+	refused := s.refusedTenants() // the other tenants go on
 	counts := func(tenantID, family string) bool {
 		// An outcome takes the place of a silence that is marked here as counted. So none may be on
 		// its way to the log when a tenant that moves cannot write any more.
 		t := tenants[tenantID]
-		return t.At(date) == catalogue.Home && asks.Has(tenantID, family) && !overQuota[tenantID]
+		return t.At(date) == catalogue.Home && asks.Has(tenantID, family) && !refused[t.Ordinal]
 	}
-	for asks.Any() && ctx.Err() == nil {
+	for ctx.Err() == nil {
 		silent := s.pending.Provisional(now, counts, maxProvisional)
 		if len(silent) == 0 {
 			return
@@ -154,7 +168,7 @@ func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
 				s.pending.Uncount(silent[i : i+1])
 			}
 			if core.OverQuota(err) {
-				overQuota[silent[i].TenantID], errs[i] = true, nil
+				refused[silent[i].Tenant], errs[i] = true, nil
 			}
 		}
 		if err := cmp.Or(errs...); err != nil {

@@ -88,11 +88,14 @@ export type Answer<P extends keyof paths, M extends Method> = Operation<P, M> ex
 export type Body<P extends keyof paths, M extends Method> =
   Operation<P, M> extends { requestBody?: infer B } ? (NonNullable<B> extends { content: { "application/json": infer J } } ? J : undefined) : undefined;
 
+/** Parameters that are undefined or null are not sent. */
+export type Query = Record<string, string | number | boolean | null | undefined>;
+
 interface Call {
   method: string;
   path: string;
   body?: unknown;
-  query?: Record<string, string | number | boolean> | undefined;
+  query?: Query | undefined;
   /** A score changes nothing; an outcome has an idempotency key in its body. */
   kind?: "score" | "outcome";
   /** A browser finishes the request even if its page is left. For small bodies only. */
@@ -202,7 +205,8 @@ export class Client {
   }
 
   /** Reports the reward of a visitor who was served a variant of a public optimization; it counts once. A page needs no key for it. */
-  reward(optimization: string, variant: Variant, value?: number): Promise<Schemas["V2PageRewardAnswer"]> {
+  async reward(optimization: string, variant: Variant, value?: number): Promise<Schemas["V2PageRewardAnswer"]> {
+    if (Number.isNaN(value)) throw new TypeError("value is NaN, which would count as 1; give the amount, or do not report the reward");
     return this.#call({
       method: "POST",
       path: `/api/v2/optimizations/${encodeURIComponent(optimization)}/reward`,
@@ -219,7 +223,7 @@ export class Client {
   request<P extends keyof paths, M extends Method>(
     method: M,
     path: P,
-    more: { params?: Record<string, string>; query?: Record<string, string | number | boolean>; body?: Body<P, M> } = {},
+    more: { params?: Record<string, string>; query?: Query; body?: Body<P, M> } = {},
   ): Promise<Answer<P, M>> {
     const filled = path.replace(/\{(\w+)\}/g, (_, name: string) => {
       const value = more.params?.[name];
@@ -245,7 +249,7 @@ export class Client {
       headers["Content-Type"] = "application/json";
       init.body = JSON.stringify(call.body, plain);
     }
-    const query = new URLSearchParams(Object.entries(call.query ?? {}).map(([k, v]) => [k, String(v)])).toString();
+    const query = new URLSearchParams(Object.entries(call.query ?? {}).flatMap(([k, v]) => (v == null ? [] : [[k, String(v)]]))).toString();
 
     const { response, text } = await this.#send(call.path + (query && "?" + query), init);
     const applied = Number(response.headers.get("X-Applied-Index") ?? 0);
@@ -295,9 +299,10 @@ function scorer(model: string | { family: string }): string {
   return typeof model === "string" ? `/api/v1/algorithm-models/${encodeURIComponent(model)}` : `/api/v1/families/${encodeURIComponent(model.family)}`;
 }
 
-/** JSON.stringify alone sends a set as {} and an infinite number as null: the engine would take both as missing. */
+/** JSON.stringify alone sends a set or a map as {} and an infinite number as null: the engine would take them as missing. */
 function plain(name: string, value: unknown): unknown {
   if (value === Infinity || value === -Infinity) throw new TypeError(`${name} is infinite, which JSON cannot say; replace it, by null for instance`);
+  if (value instanceof Map) return Object.fromEntries(value);
   return value instanceof Set ? [...value] : value;
 }
 

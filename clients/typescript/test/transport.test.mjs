@@ -27,3 +27,22 @@ test("an answer in another format is text", async () => {
   const { client } = answering(lines, { "Content-Type": "application/x-ndjson" });
   assert.equal(await client.request("get", "/api/v1/audit-logs/export"), lines);
 });
+
+test("a map is an object", async () => {
+  const { sent, client } = answering("{}");
+  await client.score("m", new Map([["age", 30], ["home", new Map([["city", "Graz"]])]]));
+  assert.deepEqual(JSON.parse(sent[0].body).attributes, { age: 30, home: { city: "Graz" } });
+});
+
+test("a query leaves out what has no value", async () => {
+  const urls = [];
+  const client = new Client({ url: "http://n1.test", fetch: async (url) => (urls.push(url), new Response("{}")) });
+  await client.request("get", "/api/v1/offers", { query: { channelId: undefined, family: null, days: 0 } });
+  assert.deepEqual(urls, ["http://n1.test/api/v1/offers?days=0"]);
+});
+
+test("a reward of NaN is refused", async () => {
+  const { sent, client } = answering("{}");
+  await assert.rejects(client.reward("id", { token: "t" }, NaN), /would count as 1/);
+  assert.equal(sent.length, 0);
+});

@@ -8,7 +8,8 @@ from praetor_client import Client
 
 calls = pd.read_csv(sys.argv[1], sep=";").drop(columns="duration")  # known only after the call
 train, test = calls[calls.index % 5 != 0], calls[calls.index % 5 == 0]
-engine = Client()  # PRAETOR_URL and PRAETOR_KEY
+sandbox = Client().request("POST", "/api/v1/sandboxes")  # an empty tenant; Client reads PRAETOR_URL and PRAETOR_KEY
+engine = Client(key=sandbox["key"])
 engine.record(train, target="y", positive="yes")
 for kind in "logistic_regression", "bayesian":
     engine.create_model(kind, kind)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import warnings
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote
 from uuid import uuid4
@@ -13,7 +13,7 @@ from . import portable
 from .errors import ApiError, ModelDiffers, PraetorError
 from .session import Pause, Session, Steps
 from .types import Decision, Score, Variant
-from .values import OFFER, chunks, content, identifier, ids, labels, named, plain, rows, times, without_offers
+from .values import OFFER, Columns, chunks, content, identifier, ids, labels, named, offers_of, plain, rows, times
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -24,7 +24,7 @@ JSON = dict[str, Any]
 MODELS = "/api/v1/algorithm-models"
 ROWS_OF_A_BATCH = 10_000
 OUTCOMES_OF_A_REQUEST = 1_000
-ROWS_EXPLAINED = 30  # by compare, to find the inputs that a model cannot use
+ROWS_EXPLAINED = 30  # to find the inputs that a model cannot use
 # The members that the API takes as text, and those that it takes as attributes.
 IDS = frozenset(("id", "customerId", "offerId", "categoryId", "channelId", "anonymous_id"))
 ROWS = frozenset(("attributes", "customerAttributes", "context"))
@@ -84,7 +84,7 @@ def rank(
     An offer is its id, or a mapping with `id` and, if there are any,
     `attributes`, `value`, `categoryId`, `name`. Ids that are whole numbers are sent, and
     come back, as text. Attributes may be a pandas.Series, such as a row of a table.
-    With a `decision_id` of your own, a ranking that is repeated is one decision.
+    With a `decision_id` of your own, a ranking that is repeated at the same node is one decision.
 
     Pass `dry_run` if you do not show the ranking. It then leaves no trace, and its id is
     empty. Otherwise a model that learns from silence counts it as a refusal.
@@ -154,6 +154,8 @@ def reward(
     `optimization` it counts in all that have a reward of this name. The same `key` again
     counts nothing twice; each call has its own otherwise.
     """
+    if value is not None and plain(value) is None:
+        raise ValueError(f"value is {value!r}, which would count as 1; give the amount, or do not report the reward")
     event = _given(anonymous_id=visitor, name=name, value=value, optimization_id=optimization, idempotency_key=key or uuid4().hex)
     answer = yield from session.call("POST", "/api/v2/ingest/rewards", {"events": [event]}, outcomes=True)
     return bool(answer["accepted"])
@@ -252,41 +254,73 @@ def score(
 
 
 def score_frame(
-    session: Session, /, model: str, frame: pd.DataFrame, *, customer: str | None = None, offer: str | None = OFFER
+    session: Session,
+    /,
+    model: str,
+    frame: pd.DataFrame,
+    *,
+    customer: str | None = None,
+    offer: str | None = OFFER,
+    offer_attributes: Sequence[str] = (),
 ) -> Steps[pd.DataFrame]:
     """Scores the rows of a DataFrame. The answer has its index and a column `score`.
 
-    offer names the column of offers: `offerId`, if there is one, unless another is
-    named. With None each column is an attribute. A column of another name than `offerId`
-    is an attribute too: a model that was trained elsewhere knows the offer by that name.
+    customer, offer and offer_attributes name columns as in `record`; give the same ones.
+    Without customer each row is an unknown customer without a history. With offer=None, `offerId` is an attribute.
+    A column of offers of another name than `offerId` is always an attribute of the offers too:
+    a model that was trained elsewhere knows the offer by that name, and others ignore it.
 
-    customer names the column of customers, which is then no attribute. Without it each
-    row is an unknown customer without a history.
+    It warns of a model that needs offers or columns that the frame lacks, or does not know most values of a column.
     """
+    columns = Columns.of(customer, offer, offer_attributes)
+    if offer is not None and offer not in (OFFER, *columns.offer_attributes):
+        columns = Columns(customer, offer, [*columns.offer_attributes, offer])
+    scores = yield from _scores(session, model, frame, columns)
+    for problem in (yield from _unusable_inputs(session, model, frame, columns)):
+        warnings.warn(f"{model} {problem}", stacklevel=2)
+    return scores
+
+
+def _scores(session: Session, model: str, frame: pd.DataFrame, columns: Columns) -> Steps[pd.DataFrame]:
     import pandas as pd
 
+    names = ["score", "confidence", "rawScore", "rawMargin", "expected", "degraded"]
+    scores = pd.DataFrame((yield from _results(session, model, frame, columns)), index=frame.index, columns=names)
+    return scores[[c for c in names if c == "score" or scores[c].notna().any()]].astype({"score": float})
+
+
+def _requests(frame: pd.DataFrame, columns: Columns) -> Iterator[JSON]:
+    """What each row says of the customer and the offer, for a score and for an outcome."""
+    customers = ids(frame[columns.customer]) if columns.customer else [None] * len(frame)
+    of_offers = frame[columns.offer_attributes]
+    offers = offers_of(frame, columns.offer)
+    for row, of_offer, who, shown in zip(rows(columns.attributes(frame)), rows(of_offers), customers, offers):
+        yield _given(attributes=row, offerAttributes=of_offer or None, customerId=who, offerId=shown)
+
+
+def _results(session: Session, model: str, frame: pd.DataFrame, columns: Columns, *, explain: bool = False) -> Steps[list[JSON]]:
+    """The engine's result for each row.
+
+    A bandit without inputs chooses an offer for a row that has none. In a batch, which has no dry run,
+    that choice is a decision in the decision log. So one dry run answers for all these rows.
+    """
     results: list[JSON] = []
-    for chunk in chunks(_requests(frame, customer, offer), ROWS_OF_A_BATCH):
-        answer = yield from session.call("POST", _model(model, "/score-batch"), {"rows": chunk}, scores=True)
-        for result in answer["results"]:
-            if "error" in result:
-                row = len(results) + result["index"]
-                raise PraetorError(f"row {row} (index {frame.index[row]!r}): {result['error']['message']}")
-        results += answer["results"]
-    columns = ["score", "confidence", "rawScore", "rawMargin", "expected", "degraded"]
-    scores = pd.DataFrame(results, index=frame.index, columns=["index", *columns]).drop(columns="index")
-    return scores[[c for c in columns if c == "score" or scores[c].notna().any()]].astype({"score": float})
-
-
-def _requests(frame: pd.DataFrame, customer: str | None, offer: str | None) -> Iterator[JSON]:
-    """The rows of a batch."""
-    customers = ids(frame[customer]) if customer else [None] * len(frame)
-    if customer:
-        frame = frame.drop(columns=customer)
-    attributes, offers = without_offers(frame, offer)
-    if offer != OFFER:
-        attributes = frame
-    return (_given(attributes=row, customerId=who, offerId=shown) for row, who, shown in zip(rows(attributes), customers, offers))
+    dry_run: JSON = {}
+    for chunk in chunks(_requests(frame, columns), ROWS_OF_A_BATCH):
+        if not dry_run and (bare := [row for row in chunk if not row.get("offerId")]):
+            query = {"dryRun": True, "explain": explain}
+            dry_run = yield from session.call("POST", _model(model, "/score"), bare[0], query, scores=True)
+        chooses = "propensity" in dry_run
+        sent = {n: row for n, row in enumerate(chunk, len(results)) if row.get("offerId") or not chooses}
+        results += [dry_run] * len(chunk)
+        if sent:
+            body = {"rows": list(sent.values())}
+            answer = yield from session.call("POST", _model(model, "/score-batch"), body, _given(explain=explain or None), scores=True)
+            for n, result in zip(sent, answer["results"], strict=True):
+                if "error" in result:
+                    raise PraetorError(f"row {n} (index {frame.index[n]!r}): {result['error']['message']}")
+                results[n] = result
+    return results
 
 
 # Outcomes of a table
@@ -309,10 +343,11 @@ def record(
     """Records a row as an outcome: "accept" where `target` is `positive`, else "dismiss".
 
     customer names the column of customers; without it each row is one. offer names
-    that of offers, which is then no attribute; for a model that knows the offer by its column, copy that
-    to a column `offerId` instead. Other columns are attributes. With `model`, that model's family alone learns.
+    that of offers, which is then no attribute. Other columns are attributes of the customer.
+    With `model`, that model's family alone learns.
     time names the column that says when each row happened, in UTC unless it has a zone. Without it that is now.
-    offer_attributes names the columns that rankings send as attributes of the offers. The column of offers may be one.
+    offer_attributes names the columns that rankings send as attributes of the offers. For a model that knows
+    the offer by its column, the column of offers is one of them.
 
     key names the import, for undo_import. A second run sends only the rows that the
     history does not have. If the API key may not read the history, the idempotency keys
@@ -320,29 +355,23 @@ def record(
     """
     prefix = key or uuid4().hex
     success = labels(frame, target, positive)
-    named = [column for column in (customer, time) if column]
-    for column in named:
-        if frame[column].isna().any():
+    for column in (customer, time):
+        if column and frame[column].isna().any():
             raise ValueError(f"{int(frame[column].isna().sum())} rows have no {column}")
     if not time and "timestamp" in frame:
         warnings.warn('the column timestamp becomes an attribute; pass time="timestamp" if it is the time of the rows', stacklevel=2)
     moments = times(frame[time]) if time else None
-    if isinstance(offer_attributes, str):
-        raise TypeError("offer_attributes must be a list of columns, got a str")
-    of_offers = frame.drop(columns=target)[list(offer_attributes)]
+    columns = Columns.of(customer, offer, offer_attributes)
+    inputs = frame.drop(columns=[target, time] if time and time not in columns.offer_attributes else target)
 
     def outcomes() -> Iterator[JSON]:
-        attributes, offers = without_offers(frame.drop(columns=[target, *named]), offer)
-        attributes = attributes.drop(columns=of_offers.columns, errors="ignore")
-        customers = ids(frame[customer]) if customer else (f"{prefix}-{n}" for n in range(len(frame)))
-        for n, (row, of_offer, accepted, who, shown) in enumerate(zip(rows(attributes), rows(of_offers), success, customers, offers)):
-            outcome = "accept" if accepted else "dismiss"
-            yield _given(
-                customerId=who, offerId=shown, outcome=outcome, attributes=row, offerAttributes=of_offer or None, modelId=model,
+        for n, (row, accepted) in enumerate(zip(_requests(inputs, columns), success)):
+            yield {"customerId": f"{prefix}-{n}"} | row | _given(
+                outcome="accept" if accepted else "dismiss", modelId=model,
                 idempotencyKey=f"{prefix}-{n}", importId=prefix, timestamp=moments[n] if moments else None,
             )  # fmt: skip
 
-    recorded = (yield from _recorded(session, key)) if key else Counter[int]()
+    recorded = (yield from _recorded(session, key, timed=bool(time))) if key else Counter[int]()
     if recorded is None and not (yield from _repeatable(session, prefix)):
         raise PraetorError(f"the import {key} exists, and a second run could count its rows twice; choose another key, or undo it")
     skipped = set()
@@ -353,7 +382,7 @@ def record(
                 recorded[same] -= 1
                 skipped.add(outcome["idempotencyKey"])
         if recorded.total():
-            raise PraetorError(f"the import {key} has {recorded.total()} rows of another table or model; choose another key, or undo it")
+            raise PraetorError(f"the import {key} has {recorded.total()} rows of another table or model, or with other times; choose another key, or undo it")
 
     new = 0
     for chunk in chunks((o for o in outcomes() if o["idempotencyKey"] not in skipped), OUTCOMES_OF_A_REQUEST):
@@ -366,8 +395,8 @@ def record(
     return new
 
 
-def _recorded(session: Session, key: str) -> Steps[Counter[int] | None]:
-    """The contents of an import's outcomes. None if the API key may not read the history."""
+def _recorded(session: Session, key: str, *, timed: bool) -> Steps[Counter[int] | None]:
+    """The contents of an import's outcomes, with their times if timed. None if the API key may not read the history."""
     found: Counter[int] = Counter()
     query: JSON = {"importId": key, "limit": 100}
     while True:
@@ -377,7 +406,7 @@ def _recorded(session: Session, key: str) -> Steps[Counter[int] | None]:
             if error.status == 403:
                 return None
             raise
-        found.update(map(content, page["data"]))
+        found.update(content(o if timed else o | {"timestamp": None}) for o in page["data"])
         if not page["pagination"]["hasMore"]:
             return found
         query["cursor"] = page["pagination"]["cursor"]
@@ -426,11 +455,11 @@ def compare(
     *,
     customer: str | None = None,
     offer: str | None = OFFER,
+    offer_attributes: Sequence[str] = (),
 ) -> Steps[pd.DataFrame]:
-    """AUC, log-loss and Brier score of models on the rows of a DataFrame; customer and offer are as in score_frame.
+    """AUC, log-loss and Brier score of models on the rows of a DataFrame. The columns and the warnings are as in score_frame.
 
     Bandits are judged by the success rates that they expect; their scores are random draws.
-    It warns of a model that needs offers or columns that the frame lacks, or does not know most values of a column.
     """
     import pandas as pd
 
@@ -438,10 +467,10 @@ def compare(
 
     success = labels(frame, target, positive)
     inputs = frame.drop(columns=target)
-    offers = list(without_offers(inputs, offer)[1])
+    offers = offers_of(inputs, offer)
     table = {}
     for name in models:
-        scores = yield from score_frame(session, name, inputs, customer=customer, offer=offer)
+        scores = yield from score_frame(session, name, inputs, customer=customer, offer=offer, offer_attributes=offer_attributes)
         rates = scores["expected"].fillna(scores["score"]) if "expected" in scores else scores["score"]
         optimistic = False
         if "expected" not in scores and any(offers):
@@ -452,8 +481,6 @@ def compare(
                 optimistic = kind == "epsilon_greedy" and bool(((rates.to_numpy() >= 1) & ~success.to_numpy()).any())
             elif kind == "neural_cf" and not customer:
                 warnings.warn(f"{name} knows customers only by their ids, and is judged without them; name their column with customer=", stacklevel=2)
-        for problem in (yield from _unusable_inputs(session, name, inputs, customer, offer)):
-            warnings.warn(f"{name} {problem}", stacklevel=2)
         table[name] = evaluate(success, rates)
         if optimistic:
             warnings.warn(f"{name} scores 1 for offers with no failure yet, so that they are tried; that is no rate, and it gets no log-loss or Brier score", stacklevel=2)
@@ -461,29 +488,51 @@ def compare(
     return pd.DataFrame.from_dict(table, orient="index")
 
 
-def _unusable_inputs(session: Session, model: str, frame: pd.DataFrame, customer: str | None, offer: str | None) -> Steps[list[str]]:
-    """Why a model is judged without some of its inputs, by the explanations of a few rows."""
+def _unusable_inputs(session: Session, model: str, frame: pd.DataFrame, columns: Columns) -> Steps[list[str]]:
+    """Why a model scores without some of its inputs, by the explanations of a few rows."""
     if not len(frame):
         return []
     count = min(len(frame), ROWS_EXPLAINED)
     sample = frame.iloc[[n * len(frame) // count for n in range(count)]]
-    results: list[JSON] = []
-    for chunk in chunks(_requests(sample, customer, offer), ROWS_OF_A_BATCH):
-        answer = yield from session.call("POST", _model(model, "/score-batch"), {"rows": chunk}, query={"explain": True}, scores=True)
-        results += answer["results"]
+    results = yield from _results(session, model, sample, columns, explain=True)
     missing = Counter(name for result in results for name in result.get("missing", ()))
     unknown = Counter(name for result in results for name in result.get("unknown", ()))
 
     problems = []
-    if offer == OFFER and OFFER not in frame and (yield from _scores_offers(session, model, results[0])):
-        problems.append("scores offers, and is judged without them; name their column with offer=")
-    # The engine adds the offer and the history. A column may be empty in these rows, or have nested objects.
-    given = ("offer.", "interaction.", *(f"{column}." for column in frame.columns if column != customer))
-    if absent := sorted(name for name, n in missing.items() if n == count and not f"{name}.".startswith(given)):
-        problems.append(f"is judged without its inputs {', '.join(absent)}; give the columns the names that they had in training")
+    if columns.offer == OFFER and OFFER not in frame and (yield from _scores_offers(session, model, results[0])):
+        problems.append("scores offers, and gets none; name their column with offer=")
+    absent = {name for name, n in missing.items() if n == count}
+    # The engine adds the offer and the history. A column may be empty in these rows.
+    absent -= _covered(absent, ["offer.id", "offer.category", "interaction", *columns.attributes(frame).columns])
+    of_offers = _covered(absent, columns.offer_attributes)
+    # Only a contextual_bandit tells the offer's attributes from the customer's.
+    if of_bandit := next((result for result in results if "expected" in result), None):
+        known = _attributes_of_offers(of_bandit, columns.attributes(frame).columns)
+        if lacking := sorted(known - _covered(known, columns.offer_attributes)):
+            problems.append(f"scores without the offers' attributes {', '.join(lacking)}; name their columns with offer_attributes=")
+        if misplaced := sorted(of_offers - known):
+            problems.append(f"learned {', '.join(misplaced)} as the customer's, and gets it as the offer's; name the same offer_attributes here and in record")
+        absent -= known
+    if absent := absent - of_offers:
+        problems.append(f"scores without its inputs {', '.join(sorted(absent))}; give the columns the names that they had in training")
     if other := sorted(name for name, n in unknown.items() if 2 * n > count - missing[name]):
         problems.append(f"does not know most values of {', '.join(other)}; give the columns the types and the spelling that they had in training")
     return problems
+
+
+def _covered(inputs: set[str], columns: Iterable[object]) -> set[str]:
+    """The inputs that are one of the columns, or a member of an object in one."""
+    prefixes = tuple(f"{column}." for column in columns)
+    return {name for name in inputs if f"{name}.".startswith(prefixes)}
+
+
+def _attributes_of_offers(explained: JSON, columns: Iterable[object]) -> set[str]:
+    """The offers' attributes that a contextual_bandit knows. They are never among its `missing`, but always in its explanations.
+
+    columns are those of the customer, whose names may begin with "offer." too.
+    """
+    fields = {part["field"] for part in explained.get("explanations", ())} - {"offer.id", *explained.get("missing", ())}
+    return {name.removeprefix("offer.") for name in fields - _covered(fields, columns) if name.startswith("offer.")}
 
 
 def _scores_offers(session: Session, model: str, explained: JSON) -> Steps[bool]:
@@ -581,7 +630,7 @@ def _checked(
         raise ValueError("the sample has no rows to compare the scores of")
     made: JSON = yield from session.call("POST", path, body)
     try:
-        scores = yield from score_frame(session, made["id"], sample, offer=None)
+        scores = yield from _scores(session, made["id"], sample, Columns(None, None, []))
         portable.compare(scores["score"].to_numpy(), expected, sample.index, tolerance)
     except (ModelDiffers, PraetorError):
         yield from session.call("DELETE", _model(made["id"]))

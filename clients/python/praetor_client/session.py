@@ -92,7 +92,7 @@ class Session:
         if body is not None:
             headers["Content-Type"] = "application/json"
             content = json.dumps(body, allow_nan=False, separators=(",", ":")).encode()
-        if query:
+        if query := {k: v for k, v in (query or {}).items() if v is not None}:
             path += "?" + urlencode({k: str(v).lower() if isinstance(v, bool) else v for k, v in query.items()})
 
         response = yield from self._send(method, path, headers, content)

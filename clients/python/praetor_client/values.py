@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import json
 import math
+import re
 import warnings
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import date, timedelta
 from decimal import Decimal
-from itertools import repeat
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
@@ -18,10 +20,35 @@ if TYPE_CHECKING:
 REQUEST_BYTES = 1_000_000
 # The column that has the offers unless another one is named.
 OFFER = "offerId"
+# A time as text can be read in one way only if it begins with its year, or has a whole year and the name of its month.
+CLEAR_TIME = re.compile(
+    r"\s*(\d{4}[-/.]\d|(19|20)\d\d[01]\d[0-3]\d)|(?=.*\d{4}).*(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)", re.IGNORECASE
+)
+
+
+@dataclass(frozen=True)
+class Columns:
+    """The columns of a table that are no attributes of the customer."""
+
+    customer: str | None
+    offer: str | None
+    offer_attributes: list[str]
+
+    @classmethod
+    def of(cls, customer: str | None, offer: str | None, offer_attributes: Sequence[str]) -> Columns:
+        """The columns as a caller names them."""
+        if isinstance(offer_attributes, str):
+            raise TypeError("offer_attributes must be a list of columns, got a str")
+        return cls(customer, offer, list(offer_attributes))
+
+    def attributes(self, frame: pd.DataFrame) -> pd.DataFrame:
+        """The other columns."""
+        named = [column for column in (self.customer, self.offer, *self.offer_attributes) if column is not None]
+        return frame.drop(columns=named, errors="ignore")
 
 
 def plain(value: Any) -> Any:
-    """The value in types that JSON has. What is missing (NaN, NaT, pandas.NA) is None."""
+    """The value in types that JSON has. What is missing (NaN, NaT, pandas.NA) is None, and a duration is its seconds."""
     if value is None or isinstance(value, (str, bool, int)) and type(value).__module__ == "builtins":
         return value
     if isinstance(value, Mapping):
@@ -34,11 +61,14 @@ def plain(value: Any) -> Any:
         if math.isinf(value):
             raise ValueError("a value is infinite, which JSON cannot say; replace it, by a missing value for instance")
         return None if math.isnan(value) else float(value)
+    if isinstance(value, timedelta):  # pandas.Timedelta is one
+        return value.total_seconds()
     if hasattr(value, "isoformat"):  # datetime, date, pandas.Timestamp
         return value.isoformat()
     if hasattr(value, "tolist"):  # numpy's arrays and scalars
-        if str(getattr(value, "dtype", "")) == "datetime64[ns]":  # tolist makes numbers of these
-            value = value.astype("datetime64[us]")
+        dtype = str(getattr(value, "dtype", ""))
+        if dtype in ("datetime64[ns]", "timedelta64[ns]"):  # tolist makes numbers of these
+            value = value.astype(dtype.replace("[ns]", "[us]"))
         return plain(value.tolist())
     if isinstance(value, Decimal):
         return plain(float(value))
@@ -88,12 +118,16 @@ def ids(column: pd.Series[Any]) -> list[str | None]:
 
 
 def times(column: pd.Series[Any]) -> list[str]:
-    """The cells as times in UTC."""
+    """The cells as times in UTC, written as the history shows them. What can be read in several ways is refused."""
     import pandas as pd
 
-    if pd.api.types.is_numeric_dtype(column):
-        raise ValueError(f"{column.name} has numbers; make times of them with pandas.to_datetime(..., unit=...)")
-    return [at.isoformat(timespec="milliseconds") for at in pd.to_datetime(column, utc=True)]
+    for cell in column:
+        if isinstance(cell, str):
+            if not CLEAR_TIME.match(cell):
+                raise ValueError(f"{column.name} has {cell!r}, which is no clear time; make times of it with pandas.to_datetime(..., format=...)")
+        elif not isinstance(cell, date) and type(cell).__name__ != "datetime64":
+            raise ValueError(f"{column.name} has {cell!r}, which is no time; make times of numbers with pandas.to_datetime(..., unit=...)")
+    return [at.isoformat(timespec="milliseconds").replace("+00:00", "Z") for at in pd.to_datetime(column, utc=True)]
 
 
 def content(outcome: Mapping[str, Any]) -> int:
@@ -108,15 +142,15 @@ def content(outcome: Mapping[str, Any]) -> int:
             elif value is not None:
                 yield repr((prefix + name, value + 0.0 if type(value) in (int, float) else value))
 
-    names = (outcome.get(name) or "" for name in ("customerId", "offerId", "modelId", "outcome"))
+    names = (outcome.get(name) or "" for name in ("customerId", "offerId", "modelId", "outcome", "timestamp"))
     return hash((*names, *(frozenset(fields(outcome.get(row) or {}, "")) for row in ("attributes", "offerAttributes"))))
 
 
-def without_offers(frame: pd.DataFrame, offer: str | None) -> tuple[pd.DataFrame, Iterator[str | None]]:
-    """The frame without its column of offers, and the offer of each row, None where it has none."""
+def offers_of(frame: pd.DataFrame, offer: str | None) -> list[str | None]:
+    """The offer of each row, None where it has none."""
     if offer is None or offer == OFFER and OFFER not in frame:
-        return frame, repeat(None, len(frame))
-    return frame.drop(columns=offer), iter(ids(frame[offer]))
+        return [None] * len(frame)
+    return ids(frame[offer])
 
 
 def labels(frame: pd.DataFrame, target: str, positive: Any) -> pd.Series[bool]:

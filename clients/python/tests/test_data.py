@@ -155,7 +155,8 @@ def test_offers_have_a_column(client: Client) -> None:
     client.create_model("attribute", "logistic_regression", modelState={"bias": 0, "weights": {"offerId=a": 1}})
     rows = pd.DataFrame({"offerId": ["a", None]})
     assert client.score_frame("attribute", rows, offer=None)["score"].tolist() == pytest.approx([1 / (1 + np.exp(-1)), 0.5])
-    assert client.score_frame("attribute", rows)["score"].tolist() == [0.5, 0.5]
+    with pytest.warns(UserWarning, match="without its inputs offerId;"):
+        assert client.score_frame("attribute", rows)["score"].tolist() == [0.5, 0.5]
     with pytest.raises(KeyError, match="shown"):
         client.score_frame("attribute", rows, offer="shown")
 
@@ -175,7 +176,8 @@ def test_customers_have_a_column(client: Client) -> None:
 
     # As in record, the column is no attribute then.
     client.create_model("who", "logistic_regression", modelState={"bias": 0, "weights": {"who": 1}})
-    assert set(client.score_frame("who", frame, customer="who")["score"]) == {0.5}
+    with pytest.warns(UserWarning, match="without its inputs who;"):
+        assert set(client.score_frame("who", frame, customer="who")["score"]) == {0.5}
 
 
 def test_compare_warns_of_inputs_that_a_model_cannot_use(client: Client) -> None:
@@ -359,3 +361,66 @@ def test_a_model_from_elsewhere_keeps_the_column_of_offers(client: Client) -> No
     assert client.compare(["elsewhere"], frame, "y", offer="product").loc["elsewhere", "auc"] == 1
     assert client.rank("elsewhere", ["loan", "travel"]).undistinguished
     assert not client.rank("elsewhere", [{"id": p, "attributes": {"product": p}} for p in frame["product"]]).undistinguished
+
+
+def test_offers_have_the_same_attributes_in_every_call(client: Client) -> None:
+    """Only the offer's discount says who accepts."""
+    n = np.arange(400)
+    frame = pd.DataFrame({"product": np.where(n % 2, "sale-a", "sale-b"), "discount": n * 7 % 31, "age": n % 50})
+    frame["y"] = frame["discount"] > 15
+    models = ["sale-contextual_bandit", "sale-logistic_regression"]
+    for name in models:
+        client.create_model(name, name.removeprefix("sale-"), family="sale", learningConfig={"filter": {"offerIds": ["sale-a", "sale-b"]}})
+    client.record(frame, "y", offer="product", offer_attributes=["discount", "product"], model=models[0])
+    for name in models:
+        client.train(name)
+    bandit = models[0]
+
+    with pytest.warns(UserWarning, match=f"{bandit} .* offers' attributes discount;.*offer_attributes="):
+        client.compare(models, frame, "y", offer="product")
+    with pytest.warns(UserWarning, match="offers' attributes discount;"):
+        client.score_frame(bandit, frame, offer="product")
+    with pytest.warns(UserWarning, match="learned age as the customer's"):
+        client.score_frame(bandit, frame, offer="product", offer_attributes=["discount", "age"])
+    with warnings.catch_warnings():
+        warnings.simplefilter("error", UserWarning)
+        assert client.compare(models, frame, "y", offer="product", offer_attributes=["discount"]).auc.min() > 0.95
+        scores = client.score_frame(bandit, frame.head(3), offer="product", offer_attributes=["discount"])
+    for row, got in zip(frame.head(3).itertuples(), scores["expected"]):
+        offer = {"id": row.product, "attributes": {"discount": row.discount, "product": row.product}}
+        assert got == pytest.approx(client.rank(bandit, [offer], attributes={"age": row.age}, dry_run=True).offers[0].expected)
+
+
+def test_an_input_that_is_named_like_the_offer_is_missed(client: Client) -> None:
+    client.create_model("offer-fee", "logistic_regression", modelState={"bias": 0, "weights": {"offer.fee": 1}})
+    with pytest.warns(UserWarning, match="without its inputs offer.fee;"):
+        client.compare(["offer-fee"], pd.DataFrame({"fee": [1, 2], "y": [True, False]}), "y")
+
+
+def test_a_bandit_makes_no_choice_for_a_table(node: tuple[str, str]) -> None:
+    """A choice is a decision in the decision log, unless it is a dry run."""
+    choices = []
+
+    class CountsChoices(httpx.HTTPTransport):
+        def handle_request(self, request: httpx.Request) -> httpx.Response:
+            response = super().handle_request(request)
+            if "/score" in request.url.path and request.url.params.get("dryRun") != "true":
+                response.read()
+                choices.extend(r for r in response.json().get("results", [response.json()]) if "propensity" in r)
+            return response
+
+    frame = pd.DataFrame({"product": ["chosen-a", "chosen-b"] * 2, "y": [True, False] * 2})
+    with Client(*node, transport=CountsChoices()) as client:
+        client.create_model("chooses", "epsilon_greedy", family="chooses", config={"epsilon": 0})
+        client.record(frame, "y", offer="product", model="chooses")
+        with pytest.warns(UserWarning):
+            client.compare(["chooses"], frame, "y")
+        scores = client.score_frame("chooses", pd.DataFrame({"offerId": [None, "chosen-b", "", "chosen-a"]}))
+    assert choices == []
+    assert scores["score"].tolist() == [1, 0, 1, 1]
+
+
+def test_durations_are_seconds() -> None:
+    day = pd.Timedelta(days=1, milliseconds=500)
+    assert plain([day, day.to_pytimedelta(), day.to_timedelta64(), np.timedelta64(1, "ns") * 10**9]) == [86400.5] * 3 + [1]
+    assert plain(np.array([1, "NaT"], dtype="timedelta64[D]")) == [86400, None]

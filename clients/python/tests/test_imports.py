@@ -1,6 +1,7 @@
 """Tables as imports: their ids, a second run, and undoing them."""
 
 import json
+from datetime import date
 from decimal import Decimal
 from typing import Any
 from uuid import uuid4
@@ -10,6 +11,7 @@ import pandas as pd
 import pytest
 
 from praetor_client import ApiError, Client, PraetorError
+from praetor_client.values import times
 
 LARGE = 2**53 + 1
 
@@ -147,3 +149,28 @@ def test_an_outcome_names_numbers_that_came_as_text(client: Client, node: tuple[
         body = {"customerId": key, "modelId": model, "outcome": "accept", "attributes": {"income": income}}
         answer = httpx.post(f"{node[0]}/api/v1/respond", json=body, headers={"Authorization": f"Bearer {node[1]}"})
         assert answer.raise_for_status().json().get("numbersAsText") == want
+
+
+@pytest.mark.parametrize("cell, dtype", [
+    ("05.02.2026", str), ("2/5/26", str), ("05022026", str), ("Thu 05-02-2026", str), ("05-Feb-26", str), ("10:30", str), ("", str),
+    (1796000000, object), (1796000000, "category"), (1796000000, "int64"),
+])  # fmt: skip
+def test_ambiguous_times_are_refused(cell: Any, dtype: Any) -> None:
+    with pytest.raises(ValueError, match="pandas.to_datetime"):
+        times(pd.Series([cell], dtype=dtype, name="day"))
+
+
+@pytest.mark.parametrize("cell", [
+    "2026-02-05", "2026/02/05", "20260205", "2026-02-05T01:00:00+01:00", "2026-02-05 00:00:00 UTC", "5 Feb 2026",
+    date(2026, 2, 5), pd.Timestamp("2026-02-05"), pd.Timestamp("2026-02-05").to_datetime64(),
+])  # fmt: skip
+def test_clear_times_are_read(cell: Any) -> None:
+    assert times(pd.Series([cell], dtype=object)) == ["2026-02-05T00:00:00.000Z"]
+
+
+def test_a_second_run_with_other_times_is_refused(client: Client) -> None:
+    at, key = pd.Timestamp.now("Asia/Tokyo").floor("s") + pd.Timedelta(microseconds=999_999), uuid4().hex
+    frame = pd.DataFrame({"at": [at - pd.Timedelta(days=3), at + pd.Timedelta(hours=3)], "y": True})
+    assert [client.record(frame, "y", time="at", key=key) for _ in range(2)] == [2, 0]
+    with pytest.raises(PraetorError, match="other times"):
+        client.record(frame.assign(at=frame["at"] - pd.Timedelta(days=1)), "y", time="at", key=key)

@@ -331,8 +331,8 @@ def test_plots(client: Client, calls: pd.DataFrame) -> None:
     import matplotlib
 
     matplotlib.use("Agg")
-    client.create_model("plots", "logistic_regression")
-    client.create_model("other", "bayesian")
+    client.create_model("plots", "logistic_regression", family="plots")
+    client.create_model("other", "bayesian", family="plots")
     client.record(calls, "y", "yes", model="plots")
     trained = client.train("plots")
     client.train("other")

@@ -196,9 +196,16 @@ func (s *session) begin(r *Record) {
 	s.LastFailure, s.FailureReason, s.FailureStatus, s.Gone = 0, "", 0, false
 }
 
+// rests reports whether the next attempt is not due. One that is further away than any rest was set
+// by a clock that was ahead.
+func (s *session) rests(now time.Time) bool {
+	left := s.NextAttempt - decision.TimeOf(now)
+	return left > 0 && left <= decision.Time(2*maxRest.Milliseconds())
+}
+
 // send begins to send the endpoint what comes next, if anything does and may.
 func (d *Deliverer) send(s *session, now time.Time) {
-	if !s.record.Enabled || s.busy || s.Gone || decision.TimeOf(now) < s.NextAttempt || d.sending >= maxSending {
+	if !s.record.Enabled || s.busy || s.Gone || s.rests(now) || d.sending >= maxSending {
 		return
 	}
 	e, reported, ok := d.next(s)

@@ -313,6 +313,25 @@ func TestRetryAfterIsHonoured(t *testing.T) {
 	})
 }
 
+// A leader whose clock was a year ahead has put the next attempt there.
+func TestARestOfAWrongClockIsOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		put(t, w.set, "a")
+		then := decision.TimeOf(time.Now().AddDate(1, 0, 0))
+		r := w.record("a")
+		w.set.Report(&Report{TenantID: r.TenantID, ID: "a", Revision: r.Revision, Failures: 1, FailingSince: then, LastFailure: then, NextAttempt: then + 5000}, then)
+		n := w.run()
+		defer n.stop()
+		w.lead(n)
+		w.happen(1, event.ModelTrained)
+		time.Sleep(time.Minute)
+		if got := w.state("a").Delivered; got != 1 {
+			t.Errorf("got %d messages, want 1", got)
+		}
+	})
+}
+
 func TestFailingForLongAndGoneDisable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -223,6 +223,9 @@ func (s *Source) Pasts(ctx context.Context) (*learn.Pasts, error) {
 // Of such decisions the history has the answers and not the silence.
 func (s *Source) incomplete(windowOf func(*decision.Outcome) decision.Time) (isOpen, isLost func(*decision.Outcome) bool) {
 	losses := slices.Concat(machine.Part[*loss.List](&s.Machine.Directory).Of(s.TenantID), s.Absent)
+	if s.At != 0 {
+		losses = loss.AsOf(losses, s.At)
+	}
 	isOpen = func(o *decision.Outcome) bool {
 		if !s.Spec.Reward.Silence || s.At == 0 {
 			return false

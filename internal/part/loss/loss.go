@@ -100,6 +100,20 @@ func Follows(all []Loss, at, window decision.Time) bool {
 	})
 }
 
+// AsOf corrects the losses that a clock has dated which was ahead of now. They would have all decisions
+// until that date. It changes the slice.
+func AsOf(all []Loss, now decision.Time) []Loss {
+	for i := range all {
+		if l := &all[i]; max(l.Started, l.Reported) > now+maxSkew {
+			l.Started, l.Reported = min(l.Started, l.Through+Lag), 0
+		}
+	}
+	return all
+}
+
+// maxSkew is how far clocks that agree may be apart, in milliseconds.
+const maxSkew = 60_000
+
 // List has the losses of a cluster.
 type List struct {
 	all       []Loss // immutable, replaced whole

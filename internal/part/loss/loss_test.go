@@ -93,3 +93,15 @@ func FuzzRestore(f *testing.F) {
 		}
 	})
 }
+
+// A node crashed, and started with a clock that was a year ahead.
+func TestALossOfAWrongClockHasNoLaterDecisions(t *testing.T) {
+	const window, year = 60_000, 366 * 24 * 3600_000
+	all := AsOf([]Loss{{Node: 1, Through: 100_000, Started: year, Reported: year}}, 1000_000)
+	for second, want := range map[uint32]bool{90: true, 500: false} {
+		o := decision.Outcome{DecisionID: string(decision.DecisionID{Node: 1, Seconds: second}.Append(nil))}
+		if has, follows := Has(all, &o, window), Follows(all, decision.Time(second)*1000+20_000, window); has != want || follows != want {
+			t.Errorf("second %d: got %v and %v, want %v", second, has, follows, want)
+		}
+	}
+}

@@ -24,6 +24,7 @@ type Observe struct {
 	Bounded   bool  // the log has command.LevelBounded
 	NewOffers bool  // the log has command.LevelNewOffers
 	Numbers   bool  // the log has command.LevelOfferNumbers
+	Returns   bool  // the log has evidence.LevelClock
 	At        int64 // of the entry, Unix milliseconds; 0 below command.LevelEvidence
 	Pending   *Pending
 }

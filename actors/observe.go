@@ -129,6 +129,7 @@ func (a *modelActor) count(msg *Observe, o *decision.Outcome, by takers, sign fl
 		seen.Score, seen.Scored = a.predict(&a.example, !msg.NewOffers)
 	}
 	seen.Weight *= sign
+	seen.Returns = msg.Returns
 	return a.evidence.Observe(&seen) && by.learner
 }
 

@@ -478,7 +478,7 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 		if !labels && !earns || x.forgot(o) {
 			continue
 		}
-		if i, hash := x.placeOf(o, c.settings.Level); i >= 0 && decided/1000 >= x.from/1000 && x.recount.counts(hash, decided, known, window) { // ids of decisions have their second
+		if i, hash := x.placeOf(o, c.settings.Level); i >= 0 && x.began(decided, now, c.settings.Level) && x.recount.counts(hash, decided, known, window) {
 			tally := x.tallyOf(i, o, c.settings.Level)
 			if labels {
 				tally.Add(hash, o.Class == decision.Positive, int64(decided), int64(window), int64(now))
@@ -488,6 +488,15 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 			}
 		}
 	}
+}
+
+// levelClock is the level of the log from which a start in the future does not stop the counting.
+const levelClock = 16
+
+// began reports whether the counting had begun when a decision was made. Ids of decisions have their
+// second. A start after the next second is that of a clock which was ahead.
+func (x *experimentRecord) began(decided, now decision.Time, level uint8) bool {
+	return decided/1000 >= x.from/1000 || level >= levelClock && x.from > now+1000
 }
 
 // Labels reports whether an outcome is the first label of its decision for an experiment.

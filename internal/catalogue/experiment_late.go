@@ -42,7 +42,7 @@ func (u Unjoined) CountLate(c *Catalogue, tenantID string, windowOf func(modelID
 		modelID = m.ID
 		window, silence := windowOf(modelID)
 		decided, late := u.decided(window, x.forgot(u.Outcome))
-		if late && decided/1000 >= x.from/1000 && x.recount.counts(hash, decided, u.Lost(), window) {
+		if late && x.began(decided, u.Now, c.settings.Level) && x.recount.counts(hash, decided, u.Lost(), window) {
 			l.Silent = silence
 			x.tallyOf(i, u.Outcome, c.settings.Level).AddLate(hash, l)
 		}

@@ -25,7 +25,13 @@ type Outcome struct {
 	// time of the log then.
 	Decided, Now int64
 	ImportID     string // by which UndoImport takes it back; may be empty
+	// Returns says that a row which is newer than Now has the time of a clock that was ahead. The
+	// outcome then counts in full, and not as a late one.
+	Returns bool
 }
+
+// LevelClock is the level of the log from which Outcome.Returns is set.
+const LevelClock = 16
 
 // OutcomeOf is what evidence needs of an example, without a score, a decision and an import.
 func OutcomeOf(ex *learn.Example) Outcome {
@@ -205,6 +211,11 @@ func (s *Set) Observe(o *Outcome) bool {
 func (s *Set) count(c *cell, p place, o *Outcome, t *tally) {
 	if o.before(c.reset) {
 		return
+	}
+	if o.Returns && c.at > o.Now {
+		then := *o
+		then.At = c.at
+		o = &then
 	}
 	c.add(o, s.view.half)
 	if t != nil {

@@ -50,6 +50,7 @@ const maxKinds = 64
 type Memory struct {
 	tenants map[uint32]*tenant
 	max     int
+	steps   decision.Time // see SetSteps
 
 	// The figures may be read from any goroutine.
 	count   atomic.Int64
@@ -65,6 +66,7 @@ type tenant struct {
 	index   map[uint64]uint64
 	evicted uint64
 	sum     uint64 // of the decisions' hashes
+	runs    []run  // from levelClock on; the first begins at head
 }
 
 // answered is a decision that had an outcome.
@@ -134,7 +136,10 @@ func (m *Memory) Add(tenantNumber uint32, o *decision.Outcome, at decision.Time,
 	}
 	before := t.next - t.head
 	defer func() { m.count.Add(int64(t.next - t.head - before)) }()
-	for t.head < t.next && at-t.at(t.head).at >= Lifetime {
+	if level >= levelClock {
+		t.follow(m.steps)
+	}
+	for t.head < t.next && t.age(at) >= Lifetime {
 		t.forget()
 	}
 	kind := decision.OutcomeKind{Type: o.Type, Class: o.Class}
@@ -353,6 +358,7 @@ func (t *tenant) forget() {
 	delete(t.index, oldest.hash)
 	t.sum -= oldest.mix()
 	t.head++
+	t.moveRuns()
 }
 
 // bit returns the bit of a kind, 0 when there are too many.
@@ -380,7 +386,7 @@ func (t *tenant) kindsOf(had uint64) (all []decision.OutcomeKind) {
 // Adopt takes a tenant of another memory, which is not used any more, under a number of its own.
 func (m *Memory) Adopt(from *Memory, was, is uint32) {
 	if t := from.tenants[was]; t != nil {
-		m.tenants[is] = t
+		m.tenants[is], t.runs = t, nil // this log has other steps, so the dates give the ages
 		m.count.Add(int64(t.next - t.head))
 	}
 }
@@ -403,6 +409,9 @@ func (m *Memory) Digest(b []byte) []byte {
 		for _, k := range t.kinds {
 			b = append(wire.AppendString(b, k.Type), byte(k.Class))
 		}
+		if len(t.runs) > 0 {
+			b = appendRuns(b, t.runs)
+		}
 	}
 	return b
 }
@@ -424,6 +433,7 @@ type capturedTenant struct {
 	kinds   []decision.OutcomeKind
 	ring    []answered // oldest first
 	evicted uint64
+	runs    []run
 }
 
 // Capture copies the memory: at most 32 MiB for each tenant, some milliseconds.
@@ -435,7 +445,7 @@ func (m *Memory) Capture() Capture {
 		for n := t.head; n < t.next; n++ {
 			ring = append(ring, *t.at(n))
 		}
-		c = append(c, capturedTenant{number, t.kinds[:len(t.kinds):len(t.kinds)], ring, t.evicted})
+		c = append(c, capturedTenant{number, t.kinds[:len(t.kinds):len(t.kinds)], ring, t.evicted, slices.Clone(t.runs)})
 	}
 	return c
 }
@@ -443,11 +453,15 @@ func (m *Memory) Capture() Capture {
 // The encoded memory: a version byte, a count, then for each tenant its number, its
 // evictions, the kinds of outcomes (type, class), and the decisions, oldest first: hash (8
 // bytes), time since the one before (varint) and kinds (uvarint). In version 2 answered.extra
-// (uvarint) follows the kinds.
-const plainVersion, extraVersion = 1, 2
+// (uvarint) follows the kinds. In version 3 the runs follow the decisions too: a count, then of each
+// the place of its first decision and its steps.
+const plainVersion, extraVersion, runsVersion = 1, 2, 3
 
 // version is the oldest that has room for the memory, so that older builds read it below Level.
 func (c Capture) version() byte {
+	if slices.ContainsFunc(c, func(t capturedTenant) bool { return len(t.runs) > 0 }) {
+		return runsVersion
+	}
 	for i := range c {
 		if slices.ContainsFunc(c[i].ring, func(a answered) bool { return a.extra() != 0 }) {
 			return extraVersion
@@ -472,10 +486,13 @@ func (c Capture) Append(b []byte) []byte {
 		for _, a := range t.ring {
 			b = wire.AppendVarint(wire.AppendUint64(b, a.hash), int64(a.at-last))
 			b = wire.AppendUvarint(b, a.had)
-			if version == extraVersion {
+			if version >= extraVersion {
 				b = wire.AppendUvarint(b, a.extra())
 			}
 			last = a.at
+		}
+		if version >= runsVersion {
+			b = appendRuns(b, t.runs)
 		}
 	}
 	return b
@@ -489,8 +506,8 @@ func Restore(s string) (*Memory, error) {
 	}
 	r := wire.NewReader(s)
 	version := r.Byte()
-	if version != plainVersion && version != extraVersion {
-		r.Fail("labels of decisions have version %d, want %d or %d", version, plainVersion, extraVersion)
+	if version < plainVersion || version > runsVersion {
+		r.Fail("labels of decisions have version %d, want %d to %d", version, plainVersion, runsVersion)
 	}
 	for range r.Count(4) {
 		number := uint32(r.Uvarint())
@@ -505,13 +522,16 @@ func Restore(s string) (*Memory, error) {
 		}
 		for range n {
 			a := answered{hash: r.Uint64(), at: last + decision.Time(r.Varint()), had: r.Uvarint()}
-			if version == extraVersion {
+			if version >= extraVersion {
 				extra := r.Uvarint()
 				a.family, a.marks = uint32(extra>>1), uint8(extra&early|extra>>56&reopened)
 				a.answers, a.source = uint8(extra>>33), uint16(extra>>41)
 			}
 			last = a.at
 			t.push(a, m.max)
+		}
+		if version >= runsVersion {
+			t.readRuns(&r)
 		}
 		m.tenants[number] = t
 		m.count.Add(int64(n))

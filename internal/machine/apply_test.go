@@ -25,6 +25,8 @@ import (
 // logless is a machine whose entries the test makes itself.
 type logless struct {
 	lag   decision.Time // of the steady time
+	steps decision.Time // of the log's time; the steady time does not follow
+	later decision.Time // has passed, by both times
 	t     testing.TB
 	m     *Machine
 	index uint64
@@ -48,6 +50,11 @@ func newLogless(t testing.TB) *logless {
 	return l
 }
 
+// now is the time of the newest entry.
+func (l *logless) now() decision.Time {
+	return 1_770_000_000_000 + decision.Time(l.index) + l.steps + l.later
+}
+
 // apply applies one entry of the commands and waits until it is visible; it
 // returns the values of their replies, or their errors.
 func (l *logless) apply(commands ...string) []any {
@@ -56,7 +63,7 @@ func (l *logless) apply(commands ...string) []any {
 	type applied struct{ results []any }
 	done := make(chan applied, 1)
 	go func() {
-		a := l.m.Apply(&cluster.Entry{Index: l.index, Term: 1, At: 1_770_000_000_000 + int64(l.index), Steady: 1_770_000_000_000 + int64(l.index) - int64(l.lag), Commands: commands})
+		a := l.m.Apply(&cluster.Entry{Index: l.index, Term: 1, At: int64(l.now()), Steady: int64(l.now() - l.steps - l.lag), Commands: commands})
 		<-a.Done
 		done <- applied{a.Results}
 	}()

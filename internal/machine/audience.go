@@ -8,6 +8,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/evidence"
 )
 
 // flush sends what the entry recorded so far to the models that may learn from it.
@@ -31,7 +32,7 @@ func (m *Machine) flush(ctx *entryContext) {
 		for _, mr := range m.audience(t, slices.Compact(families)...) {
 			if mr.learns {
 				since, trained := mr.Record().StateSince()
-				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Bounded: m.bounded(), Numbers: m.offerNumbers(), AnyWindow: m.Catalogue.Settings().Level >= catalogue.LevelOneWindow, ByOffer: m.followsImpressions(), NewOffers: m.Catalogue.Settings().Level >= command.LevelNewOffers, At: m.evidenceTime(ctx), Pending: ctx.pending})
+				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Bounded: m.bounded(), Numbers: m.offerNumbers(), AnyWindow: m.Catalogue.Settings().Level >= catalogue.LevelOneWindow, ByOffer: m.followsImpressions(), NewOffers: m.Catalogue.Settings().Level >= command.LevelNewOffers, At: m.evidenceTime(ctx), Returns: m.Catalogue.Settings().Level >= evidence.LevelClock, Pending: ctx.pending})
 			}
 		}
 	}

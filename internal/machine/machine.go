@@ -185,6 +185,7 @@ func (m *Machine) Apply(e *cluster.Entry) cluster.Applied {
 		index: index, at: decision.Time(e.At), steady: decision.Time(e.Steady),
 		batch: m.History.Begin(index, e.Steady), pending: actors.NewPending(),
 	}
+	m.BeginEntry(ctx.at - ctx.steady)
 	if m.local.Decisions != nil {
 		m.local.Decisions.Applied(ctx.at, ctx.at-ctx.steady)
 	}

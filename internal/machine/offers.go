@@ -37,7 +37,7 @@ func (m *Machine) count(ctx *entryContext, t *tenantRuntime, o *decision.Outcome
 	m.Offers.Record(t.ID, o, impression, ctx.at, m.Catalogue.Settings().Level)
 	if catalogue.Labels(o) && o.Original == nil {
 		m.Catalogue.EachTrial(t.ID, o, func(experimentID, variant string) {
-			m.Trials.Answer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At), ctx.at)
+			m.Trials.Answer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At), ctx.at, m.Catalogue.Settings().Level)
 		})
 	}
 }

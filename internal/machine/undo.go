@@ -132,7 +132,7 @@ func (m *Machine) reopen(ctx *entryContext, t *tenantRuntime, o *decision.Outcom
 	silence := o.Unanswered()
 	m.Offers.Record(t.ID, &silence, false, ctx.at, m.Catalogue.Settings().Level)
 	again := func(experimentID, variant string) {
-		m.Trials.Answer(t.ID, experimentID, variant, false, decision.Time(silence.At), ctx.at)
+		m.Trials.Answer(t.ID, experimentID, variant, false, decision.Time(silence.At), ctx.at, m.Catalogue.Settings().Level)
 	}
 	if o.Answered() { // another import brought the label, so this one may be in no experiment
 		m.Catalogue.EachTrial(t.ID, &silence, again)

@@ -81,7 +81,7 @@ func (l *Life) Bandit(p *Policy, now decision.Time) *Bandit {
 		Allocation: allocate(week, l.eligible(today, len(p.Known))), Days: []Allocation{}, Arms: []Arm{},
 		Verdict: p.verdict(c),
 	}
-	for _, d := range slices.Backward(l.Days) {
+	for _, d := range slices.Backward(l.upTo(today)) {
 		if len(d.Arms) > 0 && d.Date > today-ArmDays {
 			a := l.allocation(d.Date, len(p.Known))
 			a.Date = d.Date

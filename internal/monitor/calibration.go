@@ -65,7 +65,7 @@ func (l *Life) WithCalibration(all []Alert, model string, now decision.Time) []A
 // Too many yeses count only if the days before both periods were right. Pages with several offers,
 // and refusals that nobody reports, give too many from the first day on.
 func (l *Life) calibrationOff(today Date, open bool) (recent period, broken bool) {
-	days := l.Days
+	days := l.upTo(today)
 	if len(days) == 0 || days[len(days)-1].Date <= today-weekDays {
 		return recent, false // not in use
 	}

@@ -58,6 +58,7 @@ type Store struct {
 	mu    sync.RWMutex
 	era   uint64
 	lives map[string]map[string]*Life // tenant → model
+	level uint8
 }
 
 // NewStore returns an empty store.
@@ -81,19 +82,26 @@ func (b *Store) life(tenant, model string, now decision.Time) *Life {
 		l = &c
 		models[model] = l
 	}
+	if b.level >= levelClock {
+		l.turnBack(now)
+	}
 	return l
 }
 
 // day returns a day of a life to be changed, nil for one that is too long ago, or
-// not to come before tomorrow.
+// too early.
 func (b *Store) day(l *Life, date Date, now decision.Time) *Day {
 	today := DateOf(now)
-	if date <= today-KeptDays || date > today+1 {
+	if date <= today-KeptDays && date < b.first(l, today, KeptDays) {
 		return nil
 	}
-	at, found := slices.BinarySearchFunc(l.Days, date, func(d *Day, date Date) int { return int(d.Date) - int(date) })
+	at := l.before(date)
+	found := at < len(l.Days) && l.Days[at].Date == date
+	if (!found || b.level < levelClock) && b.tooEarly(l, date, today) {
+		return nil
+	}
 	if !found {
-		if old, _ := slices.BinarySearchFunc(l.Days, today-KeptDays+1, func(d *Day, date Date) int { return int(d.Date) - int(date) }); old > 0 {
+		if old := l.before(b.first(l, today, KeptDays)); old > 0 {
 			l.Days = slices.Delete(l.Days, 0, old)
 			at -= old
 		}
@@ -109,8 +117,9 @@ func (b *Store) day(l *Life, date Date, now decision.Time) *Day {
 
 // forgetArms drops the arms of days that are too long ago.
 func (b *Store) forgetArms(l *Life, today Date) {
+	first := b.first(l, today, ArmDays)
 	for i, d := range l.Days {
-		if d.Date > today-ArmDays || len(d.Arms) == 0 {
+		if d.Date >= first || len(d.Arms) == 0 {
 			continue
 		}
 		if d.era != b.era {
@@ -197,7 +206,7 @@ func (b *Store) Add(d *Delta, now decision.Time) error {
 	d.Scores.addTo(&day.Scores)
 	d.Negatives.addTo(&day.Joined[0])
 	d.Positives.addTo(&day.Joined[1])
-	if Date(d.Day) > DateOf(now)-ArmDays {
+	if Date(d.Day) >= b.first(l, DateOf(now), ArmDays) {
 		day.Arms = addArms(day.Arms, d.Arms)
 	}
 	if len(d.Scores) > 0 && l.takesReference(Date(d.Day)) {

@@ -178,12 +178,12 @@ func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, no
 	if e.Counts = e.grouped(); o.InOutage || e.Counts == (Counts{}) && e.doubts == (doubts{}) {
 		return
 	}
-	s.count(tenantID, placeOf(o, impression), e, now)
+	s.count(tenantID, placeOf(o, impression), e, now, level)
 }
 
 // Answer counts one answer to a variant of a trial, in a store of trials.
-func (s *Store) Answer(tenantID, trial, variant string, positive bool, at, now decision.Time) {
-	s.count(tenantID, place{offer: trial, category: variant}, answerOf(positive, at), now)
+func (s *Store) Answer(tenantID, trial, variant string, positive bool, at, now decision.Time, level uint8) {
+	s.count(tenantID, place{offer: trial, category: variant}, answerOf(positive, at), now, level)
 }
 
 // Unanswer takes back that an answer counted.
@@ -199,7 +199,7 @@ func answerOf(positive bool, at decision.Time) entry {
 	return e
 }
 
-func (s *Store) count(tenantID string, at place, e entry, now decision.Time) {
+func (s *Store) count(tenantID string, at place, e entry, now decision.Time, level uint8) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.tenants[tenantID]
@@ -207,11 +207,7 @@ func (s *Store) count(tenantID string, at place, e entry, now decision.Time) {
 		t = &tenant{index: map[place]int{}}
 		s.tenants[tenantID] = t
 	}
-	if today := decision.DateOf(now); today > t.today {
-		t.today = today
-		s.forget(t, today-keptDays+1)
-	}
-	if e.date < t.first || e.date > t.today+1 {
+	if !s.admit(t, e.date, decision.DateOf(now), level) {
 		return
 	}
 	if one := s.add(t, at, e.date, e.Counts); e.group != noGroup {
@@ -369,13 +365,11 @@ func (t *tenant) compact() {
 
 // cut returns the day from which on there are at most so many days in all series.
 func (t *tenant) cut(most int) decision.Date {
-	count := map[decision.Date]int{}
-	for _, one := range t.series {
-		for _, d := range one.days {
-			count[d.date]++
-		}
+	count, date := t.seriesByDate(), t.today+1
+	for stored := range count {
+		date = max(date, stored)
 	}
-	date, days := t.today+1, count[t.today+1]
+	days := count[date]
 	for days+count[date-1] <= most && date > t.first {
 		date--
 		days += count[date]

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/erasure"
 	"github.com/praetor-engine/praetor/internal/event"
 	"github.com/praetor-engine/praetor/internal/idempotency"
@@ -51,6 +52,13 @@ func New(monitoring *monitor.Store) State {
 		Catalogue: catalogue.New(), Answers: idempotency.New(), Labels: labels.New(), Offers: offers.New(), Trials: offers.New(), Monitoring: monitoring,
 		Events: event.NewStore(), Optimizations: optimization.NewRegistry(), Erasures: &erasure.List{}, Own: NewParts(),
 	}
+}
+
+// BeginEntry gives the parts what they need of the log before each entry: its level, and the sum of
+// the steps of its time. Snapshots have neither for them.
+func (s *State) BeginEntry(steps decision.Time) {
+	s.Labels.SetSteps(steps)
+	s.Monitoring.SetLevel(s.Catalogue.Settings().Level)
 }
 
 // section is a part of the state as snapshots, digests, restores and the deletion of

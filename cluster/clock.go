@@ -145,6 +145,16 @@ func (n *Node) compareClocks(ctx context.Context) {
 	}
 }
 
+// logAhead returns how far the time of the log is ahead of clocks that agree, 0 if they agree
+// with it too. A node alone has that as its skew.
+func (n *Node) logAhead() time.Duration {
+	agreed, pace := n.clock.agreed.Load(), n.fsm.Pace()
+	if agreed == 0 || pace-agreed <= logtime.MaxSkew || len(n.voters()) < 2 {
+		return 0
+	}
+	return millis(pace - agreed)
+}
+
 func millis(d int64) time.Duration { return time.Duration(d) * time.Millisecond }
 
 // clockOf returns another node's wall clock less our monotonic one; 0: not known.

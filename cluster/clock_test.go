@@ -193,3 +193,23 @@ func TestSkewOfClocksThatAllDiffer(t *testing.T) {
 		return true
 	})
 }
+
+// All clocks were a year ahead and are corrected. They have no skew, and the log follows only later.
+func TestLogAheadOfCorrectedClocks(t *testing.T) {
+	t.Parallel()
+	const year = 365 * 24 * time.Hour
+	var clock testClock
+	clock.set(year)
+	c := newTrio(t, func(_ int, cfg *Config) { cfg.Clock = clock.now })
+	c.start(t, 0, 1, 2)
+	c.agree(t, proposeUntil(t, c.nodes[c.leader(t)], "a").Index)
+	for _, ahead := range []time.Duration{year, 0} {
+		clock.set(year - ahead)
+		for _, n := range c.nodes {
+			eventually(t, "how far the log is ahead", func() bool {
+				n.compareClocks(t.Context())
+				return near(n.Status().LogAhead - ahead)
+			})
+		}
+	}
+}

@@ -316,7 +316,7 @@ func (n *Node) leadTransfer(ctx context.Context, id string) error {
 	// only when that voter takes them again.
 	ask, cancel := context.WithTimeout(ctx, peersTimeout)
 	defer cancel()
-	if committed, p := n.raft.CommitIndex(), n.peer(ask, Member{ID: id, Address: string(s.Address)}); !p.Ready || p.LastIndex+joinDistance < committed {
+	if committed, p := n.raft.CommitIndex(), n.peer(ask, Member{ID: id, Address: string(s.Address)}); !p.Ready && !p.Successor || p.LastIndex+joinDistance < committed {
 		// onLeader repeats this for a moment, so clients need not.
 		return logentry.Unavailable(logentry.ReasonCannotLead, errors.Join(logentry.ErrRetry, p.Err),
 			"node %s cannot lead now: it is down, not ready or behind, see praetor cluster status; the leader stays", id)

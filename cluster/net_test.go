@@ -47,6 +47,19 @@ func (f *fabric) set(a, b string, cut bool) {
 	}
 }
 
+// refuse blocks or permits the connections that one node opens to another, as a firewall that
+// answers with a reset. The other direction stays open.
+func (f *fabric) refuse(from, to string, blocked bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.cut[[2]string{from, to}] = blocked
+	for c := range f.conns {
+		if blocked && c.from == from && c.to == to {
+			c.Conn.Close()
+		}
+	}
+}
+
 // isolate cuts or mends a node from all others.
 func (f *fabric) isolate(id string, others []Peer, cut bool) {
 	for _, p := range others {
@@ -78,6 +91,10 @@ func (w *wireTransport) Dial(address string, timeout time.Duration) (net.Conn, e
 	wc := &wireConn{Conn: c, fabric: f, from: w.id, to: to, dead: make(chan struct{})}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.cut[[2]string{w.id, to}] { // during the dial
+		c.Close()
+		return nil, errors.New("injected: no route")
+	}
 	f.conns[wc] = struct{}{}
 	return wc, nil
 }

@@ -36,6 +36,7 @@ type Node struct {
 	queue        *commit.Queue
 	clock        *logClock
 	witness      *witness.Witness
+	oneWay       oneWay
 
 	unconfirmed   *commit.Unconfirmed
 	marks         readMarks

@@ -59,6 +59,8 @@ func (n *Node) startPort() {
 	n.work.Go(n.maintainMembership)
 	n.work.Go(n.exchangeNotes)
 	n.work.Go(n.watchMajority)
+	n.work.Go(n.watchLeaderLink)
+	n.work.Go(n.watchCalls)
 	n.work.Go(func() {
 		select {
 		case <-n.failed: // whatever Raft still does, other nodes must not see it

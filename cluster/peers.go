@@ -34,6 +34,7 @@ type PeerStatus struct {
 	Version       string
 	Detail        []byte // see Config.Detail
 	Process       uint64 // a random number of the process; 0: an older build's
+	Successor     bool   // it is not ready only because it cannot connect to the leader, and could be elected
 }
 
 // statusVersion begins a status on the wire. Later releases append fields, and readers ignore
@@ -48,7 +49,7 @@ func (n *Node) peerStatus() *PeerStatus {
 	p := &PeerStatus{
 		Role: s.Role, Term: s.Term, LastIndex: s.LastIndex, CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex,
 		SnapshotIndex: s.SnapshotIndex, LastContact: s.LastContact, Ready: s.Ready, Problem: s.Problem,
-		Level: s.Level, Version: s.Version, Process: n.process,
+		Level: s.Level, Version: s.Version, Process: n.process, Successor: n.couldSucceed(),
 	}
 	if n.cfg.Detail != nil {
 		if p.Detail = n.cfg.Detail(); len(p.Detail) > maxDetail {
@@ -69,7 +70,8 @@ func (p *PeerStatus) encode() []byte {
 	b = append(b, p.Level)
 	b = wire.AppendString(b, p.Version)
 	b = wire.AppendBytes(b, p.Detail)
-	return wire.AppendUint64(b, p.Process)
+	b = wire.AppendUint64(b, p.Process)
+	return wire.AppendBool(b, p.Successor)
 }
 
 func (p *PeerStatus) decode(b []byte) error {
@@ -87,6 +89,9 @@ func (p *PeerStatus) decode(b []byte) error {
 	p.Detail = []byte(r.String())
 	if r.Len() > 0 {
 		p.Process = r.Uint64()
+	}
+	if r.Len() > 0 {
+		p.Successor = r.Bool()
 	}
 	return r.Err()
 }

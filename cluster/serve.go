@@ -95,6 +95,7 @@ func (n *Node) handle(ctx context.Context, op byte, payload []byte, peer string)
 	case nodeport.OpAsk:
 		return n.answer(ctx, payload, peer)
 	case nodeport.OpWitness:
+		n.noteCall(peer)
 		err := n.hearNote(peer, payload)
 		return n.noteFor(peer), err
 	case nodeport.OpFound:

@@ -51,8 +51,10 @@ type Status struct {
 	// ClockSkew is how far this node's clock is ahead of what most voters' clocks say,
 	// or on a node alone of the log's time.
 	ClockSkew time.Duration `metric:"clock_skew_seconds" help:"How far the clock of this node is ahead of most nodes' clocks, on a node alone of the log's time; below 0: behind."`
-	DiskFull  bool          `metric:"disk_full" help:"1 while the disk with the log is full: the node takes no writes."`
-	Claimed   bool          `metric:"other_cluster" help:"1 while a node calls this one as a member of another cluster, or this node refuses writes after such a call."`
+	// LogAhead is a fact on every node. A log that seems behind may only have had no entry since this node started.
+	LogAhead time.Duration `metric:"log_ahead_seconds" help:"How far the log's time is ahead of most nodes' clocks, if by more than a minute; else 0. On a node alone see clock_skew_seconds."`
+	DiskFull bool          `metric:"disk_full" help:"1 while the disk with the log is full: the node takes no writes."`
+	Claimed  bool          `metric:"other_cluster" help:"1 while a node calls this one as a member of another cluster, or this node refuses writes after such a call."`
 	// ClockSteps is how far the log's time has followed steps of the clocks, in sum:
 	// time that does not count for lifetimes.
 	ClockSteps time.Duration `metric:"clock_steps_seconds" help:"How far the log's time has followed steps of the clocks, downtime among them: it does not count for what is stored for a time."`
@@ -82,6 +84,7 @@ func (n *Node) Status() Status {
 		LevelsAhead: int(n.cfg.Level) - int(n.Level()),
 		DiskFull:    n.full.is.Load(),
 		ClockSkew:   millis(n.clock.skew.Load()), ClockSteps: millis(n.fsm.Time().Steps),
+		LogAhead:      n.logAhead(),
 		LeaderChanges: n.leaderChanges.Load(), LogWrites: n.logWrites.Read(), Commits: n.commits.Read(),
 	}
 	s.Marks = n.witness.Marks(n.knows)
@@ -139,7 +142,7 @@ func (n *Node) Outdated() bool {
 	return n.Stale() || n.leftBehind() || n.full.is.Load() && len(n.raft.GetConfiguration().Configuration().Servers) > 1
 }
 
-// Ready returns nil when the node can take writes: it knows a leader, its log
+// Ready returns nil when the node can take writes: it knows a leader and can connect to it, its log
 // store answers, and it is Serving. The error says what is missing.
 func (n *Node) Ready() error {
 	if n.full.is.Load() {
@@ -155,7 +158,10 @@ func (n *Node) Ready() error {
 	if n.Stale() {
 		return decision.Errorf(decision.KindUnavailable, "no leader is known%s", n.waitsFor())
 	}
-	return n.Serving()
+	if err := n.Serving(); err != nil {
+		return err
+	}
+	return n.checkLeaderLink()
 }
 
 // Serving returns nil when reads can come from this node: it has not failed, and

@@ -4378,7 +4378,7 @@ paths:
       summary: Whether the node should be sent requests
       description: |
         Ready is a node that scores: it has restored its state, has caught up with the log, and its state is that of the other nodes. It stays so when the leader
-        is lost, since scores go on with the last state. It is not ready while its disk is full and a majority goes on without it. With `for=writes` it also has to know a leader. A node that is stopping is not ready, and serves on
+        is lost, since scores go on with the last state. It is not ready while its disk is full and a majority goes on without it. With `for=writes` it also has to know a leader, and be able to connect to it. A node that is stopping is not ready, and serves on
         for its drain delay.
       security: []
       parameters:

@@ -46,8 +46,20 @@ groups:
           summary: "{{ $labels.instance }} does not hear the leader that others have: it refuses writes, and scores with what it knew"
           runbook: docs/runbook.md#praetornodecutoff
 
+      # The causes that are left out have alerts of their own.
+      - alert: PraetorNodeTakesNoWrites
+        expr: |
+          praetor_takes_writes == 0 and praetor_ready == 1 and praetor_leader_known == 1
+            unless praetor_disk_full == 1 unless praetor_memory_full == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} knows a leader, and takes no writes"
+          runbook: docs/runbook.md#praetornodetakesnowrites
+
+      # A node has no praetor_ready while it opens its data.
       - alert: PraetorNodeNotReady
-        expr: praetor_ready == 0
+        expr: praetor_ready == 0 or (up{job="praetor"} == 1 unless praetor_ready)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -161,6 +173,14 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off"
           runbook: docs/runbook.md#praetorclockwrong
+
+      - alert: PraetorLogAhead
+        expr: max by (job) (praetor_log_ahead_seconds) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The time in the log is {{ $value | humanizeDuration }} ahead of the clocks"
+          runbook: docs/runbook.md#praetorlogahead
 
       - alert: PraetorCertificateExpires
         expr: praetor_certificate_expiry_timestamp_seconds - time() < 14 * 86400

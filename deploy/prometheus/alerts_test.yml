@@ -47,6 +47,71 @@ tests:
               summary: "No node leads: scores go on, nothing is learned or changed"
               runbook: docs/runbook.md#praetornoleader
 
+  - name: a node that takes no writes, unless another alert says why
+    interval: 1m
+    input_series:
+      - series: 'praetor_takes_writes{job="praetor", instance="n1"}'
+        values: '1x4 0x10'
+      - series: 'praetor_ready{job="praetor", instance="n1"}'
+        values: '1x15'
+      - series: 'praetor_leader_known{job="praetor", instance="n1"}'
+        values: '1x15'
+      - series: 'praetor_disk_full{job="praetor", instance="n1"}'
+        values: '0x15'
+      - series: 'praetor_takes_writes{job="praetor", instance="n2"}'
+        values: '0x15'
+      - series: 'praetor_ready{job="praetor", instance="n2"}'
+        values: '1x15'
+      - series: 'praetor_leader_known{job="praetor", instance="n2"}'
+        values: '0x15'
+      - series: 'praetor_disk_full{job="praetor", instance="n2"}'
+        values: '0x15'
+      - series: 'praetor_takes_writes{job="praetor", instance="n3"}'
+        values: '0x15'
+      - series: 'praetor_ready{job="praetor", instance="n3"}'
+        values: '1x15'
+      - series: 'praetor_leader_known{job="praetor", instance="n3"}'
+        values: '1x15'
+      - series: 'praetor_disk_full{job="praetor", instance="n3"}'
+        values: '1x15'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: PraetorNodeTakesNoWrites
+      - eval_time: 6m
+        alertname: PraetorNodeTakesNoWrites
+        exp_alerts:
+          - exp_labels: {severity: warning, job: praetor, instance: n1}
+            exp_annotations:
+              summary: "n1 knows a leader, and takes no writes"
+              runbook: docs/runbook.md#praetornodetakesnowrites
+
+  - name: a start that does not end, and a log that is ahead
+    interval: 1m
+    input_series:
+      - series: 'up{job="praetor", instance="n1"}'
+        values: '1x10'
+      - series: 'up{job="praetor", instance="n2"}'
+        values: '1x10'
+      - series: 'praetor_ready{job="praetor", instance="n2"}'
+        values: '1x10'
+      - series: 'praetor_log_ahead_seconds{job="praetor", instance="n2"}'
+        values: '86400x10'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: PraetorNodeNotReady
+        exp_alerts:
+          - exp_labels: {severity: warning, job: praetor, instance: n1}
+            exp_annotations:
+              summary: "Node n1 takes no traffic"
+              runbook: docs/runbook.md#praetornodenotready
+      - eval_time: 2m
+        alertname: PraetorLogAhead
+        exp_alerts:
+          - exp_labels: {severity: warning, job: praetor}
+            exp_annotations:
+              summary: "The time in the log is 1d 0h 0m 0s ahead of the clocks"
+              runbook: docs/runbook.md#praetorlogahead
+
   - name: a certificate that ends soon, and one that has ended
     interval: 1m
     input_series:

@@ -61,6 +61,9 @@ func withoutQuorum(found []Ailment) []Ailment {
 var symptoms = []symptom{
 	{"praetor_leader_known", isZero, Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", findLeader}},
 	{"praetor_ready", isZero, Ailment{"praetornodenotready", "the node takes no traffic", "GET /readyz says why"}},
+	{"praetor_takes_writes", func(v float64, m client.NodeMetrics) bool {
+		return v == 0 && m["praetor_ready"] == 1 && m["praetor_leader_known"] == 1 && m["praetor_disk_full"] == 0 && m["praetor_memory_full"] == 0
+	}, Ailment{"praetornodetakesnowrites", "the node knows a leader, and takes no writes", "GET /readyz?for=writes says why"}},
 	{"praetor_other_cluster", above(0), Ailment{"two-clusters", "a node has this one as a member of another cluster", "the node's log says which; find out which nodes have your data, and stop the others"}},
 	{"praetor_replica_diverged", above(0), Ailment{"praetorreplicadiverged", "the node's state differs from that of most nodes", "replace the node"}},
 	{"praetor_replica_no_majority", above(0), noMajority},
@@ -84,6 +87,7 @@ var symptoms = []symptom{
 	{"praetor_tenants_moving", above(0), Ailment{"finish-a-move", "a tenant moves between two clusters, and its writes may wait", "praetor tenants list shows which; if no praetor tenants move runs, run it again"}},
 	{"praetor_retention_waits", above(0), Ailment{"praetorretentionwaits", "lower limits on what is stored wait, since they would drop much at once", "put the limits back, or start the nodes with a higher --max-drop"}},
 	{"praetor_clock_skew_seconds", func(v float64, _ client.NodeMetrics) bool { return math.Abs(v) > maxSkew.Seconds() }, Ailment{"praetorclockwrong", "the clock is more than 5 seconds off", "mend NTP on this machine"}},
+	{"praetor_log_ahead_seconds", above(0), Ailment{"praetorlogahead", "the time in the log is ahead of the clocks", "if the clocks are right now, restart no node: the log follows within ten minutes; else mend NTP"}},
 	{"praetor_models_faulted", above(0), Ailment{"praetormodelfaulted", "a model is out of service", "praetor monitor shows which; restore one of its versions, or reset its learning"}},
 	{"praetor_optimizations_faulted", above(0), Ailment{"praetormodelfaulted", "an optimization is out of service", "the node's log says which, and why"}},
 	{"praetor_automatic_trainings_failed_total", above(0), Ailment{"praetortrainingfails", "since the start, a scheduled or automatic training failed", "GET /api/v1/jobs and the node's log say which, and why"}},
@@ -114,6 +118,9 @@ func Of(m client.NodeMetrics, s *api.ClusterStatus) []Ailment {
 // OfNode returns the ailments that a node's metrics show.
 func OfNode(m client.NodeMetrics) []Ailment {
 	found := []Ailment{}
+	if starts(m) {
+		found = append(found, Ailment{"praetornodenotready", "the node is starting: nothing else can be checked yet", "GET /healthz shows the progress; ask again when it has started"})
+	}
 	for i := range symptoms {
 		s := &symptoms[i]
 		if v, ok := m[s.metric]; ok && s.sick(v, m) {
@@ -129,6 +136,19 @@ func OfNode(m client.NodeMetrics) []Ailment {
 		return withoutQuorum(found)
 	}
 	return found
+}
+
+// starts says that the metrics are those of a node that has not opened its data yet.
+func starts(m client.NodeMetrics) bool {
+	if _, opened := m["praetor_ready"]; opened {
+		return false
+	}
+	for name := range m {
+		if strings.HasPrefix(name, "praetor_build_info") {
+			return true
+		}
+	}
+	return false
 }
 
 // appendExpiry adds the ailment of a certificate that ends soon, or has ended.
@@ -149,6 +169,9 @@ const otherData = "with other data"
 // problems sorts the problems of members by the words in them; the first that fits counts. A
 // member sends only a text, which a person can still read if it fits none but the last.
 var problems = []struct{ words, runbook, do string }{
+	// First: this problem quotes an error that is about the leader.
+	{"cannot connect to it", "praetornodetakesnowrites", "check the firewall and the route from this node to the leader's node port"},
+	{"no majority has stored", "praetornodetakesnowrites", "look at the disks of the other nodes"},
 	{" is before ", "praetorclockwrong", "its certificate is not valid yet: check the clock of the node that you asked, and of the machine that made the certificate"},
 	{"certificate", "renew-certificates", "check the certificates of both nodes, and their CA"},
 	{"another cluster", "two-clusters", "find out which nodes have your data, and stop the others"},

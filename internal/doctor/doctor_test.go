@@ -214,3 +214,38 @@ func TestDoctorSeesAnOlderBuild(t *testing.T) {
 		}
 	}
 }
+
+func TestDoctorSeesANodeThatTakesNoWrites(t *testing.T) {
+	m := client.NodeMetrics{"praetor_ready": 1, "praetor_leader_known": 1, "praetor_takes_writes": 0}
+	if got := OfNode(m); len(got) != 1 || got[0].Runbook != "praetornodetakesnowrites" {
+		t.Errorf("got %v, want praetornodetakesnowrites", got)
+	}
+	s := api.ClusterStatus{Leader: "n1", Nodes: []api.NodeStatus{
+		{ID: "n1", Role: "leader", Healthy: true}, {ID: "n2", Role: "voter", Healthy: true},
+		{ID: "n3", Role: "voter", Problem: "this node hears the leader and cannot connect to it: " + members.OtherData.String()},
+	}}
+	if got := Of(m, &s); len(got) != 1 || got[0].Runbook != "praetornodetakesnowrites" {
+		t.Errorf("got %v, want praetornodetakesnowrites once", got)
+	}
+	m["praetor_disk_full"] = 1
+	if got := OfNode(m); len(got) != 1 || got[0].Runbook != "praetordiskfull" {
+		t.Errorf("got %v, want only the cause", got)
+	}
+}
+
+func TestDoctorSeesANodeThatStarts(t *testing.T) {
+	m := client.NodeMetrics{`praetor_build_info{go="go1.26",version="v1"}`: 1}
+	if got := OfNode(m); len(got) != 1 || got[0].Runbook != "praetornodenotready" {
+		t.Errorf("got %v, want praetornodenotready", got)
+	}
+	m["praetor_ready"] = 1
+	if got := OfNode(m); len(got) != 0 {
+		t.Errorf("got %v after the start, want nothing", got)
+	}
+}
+
+func TestDoctorSeesALogThatIsAhead(t *testing.T) {
+	if got := OfNode(client.NodeMetrics{"praetor_log_ahead_seconds": 86400}); len(got) != 1 || got[0].Runbook != "praetorlogahead" {
+		t.Errorf("got %v, want praetorlogahead", got)
+	}
+}

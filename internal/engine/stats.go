@@ -30,6 +30,7 @@ type Stats struct {
 	Scoring scoring.Stats
 
 	Serving          bool    `metric:"ready" help:"1 when the node should be sent scores, as GET /readyz says; a lost leader changes nothing."`
+	TakesWrites      bool    `metric:"takes_writes" help:"1 when the node should be sent writes, as GET /readyz?for=writes says."`
 	Leader           bool    `metric:"leader" help:"1 when the node leads the cluster."`
 	ApplyLag         uint64  `metric:"apply_lag_entries" help:"Log entries that are committed, as far as this node knows, and not yet visible to reads here."`
 	DropWaits        bool    `metric:"retention_waits" help:"1 while lower limits on what is stored wait, since they would drop more than --max-drop at once."`
@@ -115,7 +116,7 @@ func (e *Engine) Stats() Stats {
 	}
 	node := e.Node.Status()
 	s := Stats{
-		Node: node, Scoring: e.scoring.Stats(),
+		Node: node, Scoring: e.scoring.Stats(), TakesWrites: e.TakesWrites() == nil,
 		ApplyLag: node.CommitIndex - min(node.CommitIndex, node.AppliedIndex), Serving: e.Serving() == nil, Leader: e.Node.IsLeader(),
 		MemoryFull: e.Memory.Full.Load(), DropWaits: e.dropWaits.Load(), MaxMemory: e.Memory.Limit, Faults: e.local.faults.n.Load(),
 		Interactions: h.Rows, DroppedRows: h.DroppedRows, Customers: h.Customers, CustomersOnDisk: h.OnDisk, CustomerReads: h.DiskReads, Summaries: h.Summaries,

@@ -71,20 +71,22 @@ type Optimization struct {
 
 // Winner is what an optimization serves when it is completed, by its last training.
 type Winner struct {
-	Number     int                `json:"variant_number,omitempty"`        // 0: the contexts have different winners
-	ProbBest   float64            `json:"prob_best"`                       // the chance that a visitor's winner is the best variant
-	Warning    bool               `json:"warning"`                         // it is not shown to be best
-	Reason     string             `json:"reason,omitempty"`                // of the warning
-	Days       *WinnerDaysWarning `json:"days_warning,omitempty"`          // with the reason WinnerDays
-	Slower     int                `json:"slower_variant_number,omitempty"` // with the reason WinnerDelays
-	Confounder string             `json:"confounding_factor,omitempty"`    // with the reason WinnerConfounded
-	Contexts   []ContextWinner    `json:"contexts,omitempty"`              // if Number is 0: the 20 that were seen most
+	Number     int                  `json:"variant_number,omitempty"`        // 0: the contexts have different winners
+	ProbBest   float64              `json:"prob_best"`                       // the chance that a visitor's winner is the best variant
+	Warning    bool                 `json:"warning"`                         // it is not shown to be best
+	Reason     string               `json:"reason,omitempty"`                // of the warning
+	Days       *WinnerDaysWarning   `json:"days_warning,omitempty"`          // with the reason WinnerDays
+	Slower     int                  `json:"slower_variant_number,omitempty"` // with the reason WinnerDelays
+	Confounder string               `json:"confounding_factor,omitempty"`    // with the reason WinnerConfounded
+	Visits     *WinnerVisitsWarning `json:"visits_warning,omitempty"`        // with the reason WinnerVisits
+	Contexts   []ContextWinner      `json:"contexts,omitempty"`              // if Number is 0: the 20 that were seen most
 }
 
 // The reasons of a Winner's warning. It has the first one that applies.
 const (
 	WinnerDays           = "days"            // some days contradict it
 	WinnerLate           = "late_rewards"    // many rewards came after the conversion window
+	WinnerVisits         = "visits"          // it leads per exposure, but a rival has more exposures per visitor
 	WinnerChance         = "chance"          // it may lead by chance
 	WinnerConfounded     = "confounded"      // it may only lead because it had the better visitors
 	WinnerDelays         = "delays"          // it may only lead because the rewards of a rival take longer
@@ -105,6 +107,8 @@ func (w *Winner) String() string {
 		return text
 	case w.Days != nil:
 		why = w.Days.String()
+	case w.Visits != nil:
+		why = w.Visits.String()
 	case w.Reason == WinnerLate:
 		why = "many rewards came after the conversion window, and do not count"
 	case w.Reason == WinnerEarly:
@@ -152,6 +156,25 @@ type RatesOfDays struct {
 	Number    int     `json:"variant_number"`
 	Rate      float64 `json:"rate"`
 	OtherRate float64 `json:"other_rate"` // on the other days; 0 without any
+}
+
+// WinnerVisitsWarning compares a winner per visitor with a rival whose visitors return more often.
+type WinnerVisitsWarning struct {
+	Leader PerVisitor `json:"leader"` // the winner
+	Rival  PerVisitor `json:"rival"`
+}
+
+// String says what was found, and what to do.
+func (w *WinnerVisitsWarning) String() string {
+	return fmt.Sprintf("variants are ranked per exposure, and the visitors of variant %d return more often. Per visitor it has %.2f exposures and brings %.4f; variant %d has %.2f and brings %.4f. To rank per visitor, make an optimization with first_touch",
+		w.Rival.Number, w.Rival.Exposures, w.Rival.Reward, w.Leader.Number, w.Leader.Exposures, w.Leader.Reward)
+}
+
+// PerVisitor is what a visitor who began with a variant had and brought, on average.
+type PerVisitor struct {
+	Number    int     `json:"variant_number"`
+	Exposures float64 `json:"exposures_per_visitor"`
+	Reward    float64 `json:"reward_per_visitor"` // conversions, or the sum of numeric rewards
 }
 
 // OptimizationSummary is the result of the last training.

@@ -5105,10 +5105,11 @@ components:
         variant_number: {type: integer, format: int64, minimum: 1, description: "absent: the contexts have different winners"}
         prob_best: {type: number, format: double, minimum: 0, maximum: 1, description: "the chance that a visitor's winner is the best variant, over the contexts as they were seen"}
         warning: {type: boolean, description: "it is not shown to be best; reason says why"}
-        reason: {type: string, enum: [days, late_rewards, chance, confounded, delays, early_rewards, unknown_context, provisional], description: "of the warning, the first that applies. days: see days_warning. late_rewards: the results have late_rewards.warning. chance: prob_best is 0.999 or less, or the winner of a mab has no conversion. confounded: see confounding_factor. delays: see slower_variant_number. early_rewards: the results have early_rewards.warning. unknown_context: the results have unknown_context_factors. provisional: most exposures are younger than the conversion window, and the older ones do not show the winner's lead"}
+        reason: {type: string, enum: [days, late_rewards, visits, chance, confounded, delays, early_rewards, unknown_context, provisional], description: "of the warning, the first that applies. days: see days_warning. late_rewards: the results have late_rewards.warning. visits: see visits_warning. chance: prob_best is 0.999 or less, or the winner of a mab has no conversion. confounded: see confounding_factor. delays: see slower_variant_number. early_rewards: the results have early_rewards.warning. unknown_context: the results have unknown_context_factors. provisional: most exposures are younger than the conversion window, and the older ones do not show the winner's lead"}
         confounding_factor: {type: string, description: "with the reason confounded: a context factor by which the winner of a mab had the better visitors. Within its levels the winner's lead is not shown"}
         slower_variant_number: {type: integer, format: int64, minimum: 1, description: "with the reason delays: a variant whose rewards clearly take longer than the winner's. The exposures that have had enough time do not show that it is worse"}
         days_warning: {$ref: "#/components/schemas/V2DaysWarning"}
+        visits_warning: {$ref: "#/components/schemas/V2VisitsWarning"}
         contexts: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/V2ContextWinner"}, description: "the contexts that were seen most; absent if there is a variant_number"}
     V2ContextWinner:
       type: object
@@ -5118,6 +5119,21 @@ components:
         share: {type: number, format: double, description: of the exposures that the training knew}
         variant_number: {type: integer, format: int64, minimum: 1}
         prob_best: {type: number, format: double, minimum: 0, maximum: 1, description: the chance that it is the best variant in this context}
+    V2VisitsWarning:
+      type: object
+      description: "with the reason visits: variants are ranked per exposure, but the rival clearly has more exposures per visitor, and per visitor the leader is behind or not shown to be ahead. The leader is a winner of the last training. In a cmab the figures are those of the contexts in which it wins. Observations in a warehouse are not checked"
+      required: [leader, rival]
+      properties:
+        leader: {$ref: "#/components/schemas/V2PerVisitor"}
+        rival: {$ref: "#/components/schemas/V2PerVisitor"}
+    V2PerVisitor:
+      type: object
+      description: "means over the remembered visitors whose first exposure showed a variant, with their first 50 exposures. Each day of a first exposure has the same weight for leader and rival"
+      required: [variant_number, exposures_per_visitor, reward_per_visitor]
+      properties:
+        variant_number: {type: integer, format: int64, minimum: 1}
+        exposures_per_visitor: {type: number, format: double}
+        reward_per_visitor: {type: number, format: double, description: "conversions, or the sum of numeric rewards"}
     V2DaysWarning:
       type: object
       description: "days that put a winner in doubt, by all exposures so far; absent if there are none, and where the observations are in a warehouse. The leader is a winner of the last training. In a cmab the rates are those of the contexts in which it wins"

@@ -57,3 +57,19 @@ func TestAWinnerThatHadTheBetterVisitorsHasAWarning(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// Of 100 visitors the first variant sells to 30, in one visit each. The second sells to 40, in four.
+func TestAWinnerThatIsBehindPerVisitorHasAWarning(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(strings.Replace(fmt.Sprintf(pageBody, "mab", 0), `{"name"`, `{"excluded_combinations":[{"headline":"long"}],"name"`, 1))
+	for badge, g := range map[bool]struct{ visits, hits int }{false: {100, 30}, true: {400, 40}} {
+		exposures, rewards := seen(o.ID, fmt.Sprintf(`{"headline":"short","badge":%v}`, badge), 0, g.visits, g.hits, func(i int) string { return fmt.Sprint(badge, i%100) })
+		a.ingested("exposures", exposures)
+		a.ingested("rewards", rewards)
+	}
+	want := `"warning":true,"reason":"visits","visits_warning":{"leader":{"variant_number":1,"exposures_per_visitor":1,"reward_per_visitor":0.3},` +
+		`"rival":{"variant_number":2,"exposures_per_visitor":4,"reward_per_visitor":0.4}}}`
+	if got := a.trainedResults(o); !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -19,6 +19,8 @@ func answerOfWinner(r *optimizations.Results) *api.Winner {
 		w.Reason, w.Days = api.WinnerDays, answerOfDoubt(r.Doubt)
 	case r.Late.Many():
 		w.Reason = api.WinnerLate
+	case r.Visits != nil && r.Confounder == "": // other kinds of visitors may also return at another rate
+		w.Reason, w.Visits = api.WinnerVisits, &api.WinnerVisitsWarning{Leader: answerPerVisitor(r.Visits.Leader), Rival: answerPerVisitor(r.Visits.Rival)}
 	case !v.Shown:
 		w.Reason = api.WinnerChance
 	case r.Confounder != "":
@@ -50,6 +52,10 @@ func answerOfDoubt(d *optimization.Doubt) *api.WinnerDaysWarning {
 		w.Reason = api.DaysBehind
 	}
 	return w
+}
+
+func answerPerVisitor(v optimization.PerVisitor) api.PerVisitor {
+	return api.PerVisitor{Number: v.Variant + 1, Exposures: v.Exposures, Reward: v.Rewards}
 }
 
 // contextOf returns the levels that are known in a cell.

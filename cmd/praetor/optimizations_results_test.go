@@ -25,6 +25,9 @@ func TestResultsWarnOfAWinnerThatIsNotShownToBeBest(t *testing.T) {
 		"variant 2 is behind variant 1: 0.1000 against 0.2000": {Number: 2, Warning: true, Days: &api.WinnerDaysWarning{
 			Leader: api.RatesOfDays{Number: 2, Rate: 0.1}, Rival: api.RatesOfDays{Number: 1, Rate: 0.2},
 		}},
+		"it has 2.50 exposures and brings 0.1500; variant 1 has 1.30 and brings 0.1000": {Number: 1, Warning: true, Visits: &api.WinnerVisitsWarning{
+			Leader: api.PerVisitor{Number: 1, Exposures: 1.3, Reward: 0.1}, Rival: api.PerVisitor{Number: 2, Exposures: 2.5, Reward: 0.15},
+		}},
 		"the rewards of variant 2 take longer":      {Number: 1, Warning: true, Reason: api.WinnerDelays, Slower: 2},
 		"it is provisional, as most exposures":      {Number: 1, Warning: true, Reason: api.WinnerProvisional},
 		`by the context factor "device"`:            {Number: 1, Warning: true, Reason: api.WinnerConfounded, Confounder: "device"},

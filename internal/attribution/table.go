@@ -79,6 +79,7 @@ type Table struct {
 	uncompared map[dayPlace]*counts
 	timings    map[timingPlace]*timingCounts // of the visitors' first rewards
 	byVariant  map[timingPlace]*timingCounts // of all rewards, without cells
+	cohorts    map[arrival]*cohortCounts     // incomplete if there are more than maxTimed
 	converters [2]converters                 // treated, held out
 	curves     map[uint16]*ownCurve          // ownCurves, after all visitors are surveyed
 }
@@ -153,6 +154,7 @@ func (t *Table) survey(j *Journey) {
 		}
 	}
 	t.visits.next()
+	t.addToCohort(j)
 	t.late.add(&t.rules, j)
 	t.addTiming(j)
 	t.addDelays(j)

@@ -67,6 +67,8 @@ type Results struct {
 	Slower *int
 	// Confounder names a context factor that explains the lead of a mab's winner, if there is one.
 	Confounder string
+	// Visits is nil unless a variant may only be behind a winner because its visitors return more often.
+	Visits *optimization.Visits
 	// Provisional is true while the winners rest on exposures whose rewards may still come.
 	Provisional bool
 	// UnknownFactors are the context factors that next to no visitor has. Of a warehouse, Reading warns of them.
@@ -120,7 +122,7 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 		r.NoLift, r.Late, r.Early = r.Lift.Reason(seen.Table.Visitors(true)), seen.Table.Late(), seen.Table.Early()
 		if r.Trained != nil {
 			r.Doubt, r.Provisional = rt.Plan.CheckDays(r.Trained, seen.Table), rt.Plan.Provisional(r.Trained, seen.Table)
-			r.Confounder = rt.Plan.Confounder(r.Trained, observed)
+			r.Confounder, r.Visits = rt.Plan.Confounder(r.Trained, observed), rt.Plan.CheckVisits(r.Trained, seen.Table)
 			if rival, found := rt.Plan.CheckDelays(r.Trained, seen.Table); found {
 				r.Slower = &rival
 			}

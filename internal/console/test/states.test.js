@@ -142,6 +142,18 @@ state("a winner that the last days contradict is not called best", async ({ api,
   await says(`tests/${(await imported(api, "mab", [[3, "a", 490, 2], [3, "b", 10, 0]])).id}`, /The winner is headline a/, /headline b is higher because less is known/);
 });
 
+state("a winner that is behind per visitor is not called best", async ({ api, says, click }) => {
+  const o = await imported(api, "mab", [[3, "a", 100, 30], [3, "b", 100, 0]]), timestamp = new Date(Date.now() - 2.5 * 86400e3).toISOString();
+  await api("POST", "v2/ingest/exposures", { events: await times(300, (i) => ({ anonymous_id: `v1-${i % 100}`, timestamp, optimization_id: o.id, variant: { headline: "b" } })) });
+  await api("POST", "v2/ingest/rewards", { events: await times(40, (i) => ({ anonymous_id: `v1-${i}`, timestamp, name: "order" })) });
+  await api("POST", `v2/models/${o.model_id}/train`, {});
+  await says("today", /Needs attention\s+Page\s+Not decided: headline a leads per visit, but/);
+  await says(`tests/${o.id}`, /0\.30 rewards in 1\.00 visits with headline a, and 0\.40 rewards in 4\.00 visits with headline b/, /per visitor another one may be best/, /“Rate” lies outside the expected range for headline a/);
+  await click("End the test");
+  await click("Train and end the test");
+  await says("", /not shown to be best: the visitors of another variant return more often/, /still runs/);
+});
+
 state("opposite winners by context are a difference", async ({ page, api, says }) => {
   const o = await imported(api, "cmab", [[3, "a", 120, 80, "desk"], [3, "b", 120, 20, "desk"], [3, "a", 120, 20, "phone"], [3, "b", 120, 80, "phone"]]);
   await says("today", /To decide\s+Page\s+Each group of visitors has its winner/);

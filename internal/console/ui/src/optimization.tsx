@@ -6,7 +6,7 @@ import { Interval, Lines, niceMax, Scale } from "./chart";
 import { ago, amount, day, field, list, num, pct, plural } from "./format";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
 import { apart } from "./stats";
-import { describe, doubtfulDays, finding, named, outdated, trainsItself, unknownFactors, visitsOf } from "./verdict";
+import { describe, doubtfulDays, finding, named, outdated, perVisitor, trainsItself, unknownFactors, visitsOf } from "./verdict";
 
 /** By the reason of a winner's warning: the note at the variants, and why the winner is not shown to be best. */
 const doubts: Record<string, { note: string; why: (results: any) => string } | undefined> = {
@@ -29,8 +29,9 @@ export function Optimization({ id }: { id: string }) {
   const byGroup = !!w && !w.variant_number && (!w.warning || new Set(sure.map((c) => c.variant_number)).size > 1);
   const differ = !!o.summary && !!r && (verdict.decided || byGroup || sure.length > 0 || apart(r.variants.filter((v: any) => v.expected_reward_mean != null).map(expected)));
   const best = differ && w && !w.warning ? r.variants.find((v: any) => v.number === w.variant_number) : undefined;
-  const doubted = w?.days_warning ? "some days put the winner in doubt" : doubts[w?.reason]?.note ?? "";
+  const doubted = w?.days_warning ? "some days put the winner in doubt" : w?.visits_warning ? "per visitor another one may be best" : doubts[w?.reason]?.note ?? "";
   const untried = o.model_type === "mab" && !numeric && w && r.variants.find((v: any) => v.prob_best > w.prob_best && v.exposures < r.variants.find((x: any) => x.number === w.variant_number).exposures);
+  const outside = o.summary && r && o.summary.exposures >= visitsOf(r) && r.variants.find((v: any) => v.conversions && v.expected_reward_lo != null && (v.rate < v.expected_reward_lo || v.rate > v.expected_reward_hi));
   const context = o.model_type === "cmab" ? list((o.training_data_config.context_factors ?? []).filter((f: any) => !r?.unknown_context_factors?.includes(f.name)).map((f: any) => field(f.name))) : "";
   return (
     <div>
@@ -41,6 +42,7 @@ export function Optimization({ id }: { id: string }) {
         <Combinations of={o} variants={d.variants} numeric={numeric} best={best} />
         {o.summary && !differ && !doubted && <p class="quiet">Chance may explain which variant leads. One leads, and gets more visitors, even if all are equal.</p>}
         {untried && <p class="quiet">The winner is {named(d, w.variant_number)}, by its rate and its number of visits. The chance of {describe(untried.variant)} is higher because less is known of it.</p>}
+        {outside && !context && <p class="quiet">{numeric ? "“Reward per visit”" : "“Rate”"} lies outside the expected range for {describe(outside.variant)}. It pools all visits. The range compares the variants at the same times, and first visits apart from later ones. It also trusts a few visits less.</p>}
         {o.summary && context && <p class="quiet">It chooses by {context}, so each group of visitors may have its own winner. The table is of all groups together. {numeric ? "“Reward per visit”" : "“Rate”"} is of the visitors who got the variant; the range is what it expects if all got it.</p>}
         {o.summary && model?.trained_at && <p class="quiet">What it expects is from its last training, {ago(model.trained_at)}.{o.summary.exposures < visitsOf(d) && <span class={outdated(o, d) ? "ink" : ""}> It knew {num(o.summary.exposures)} of {plural(visitsOf(d), "visit")}. Only “Shown” and {numeric ? "“Reward per visit”" : "“Rate”"} have all.</span>}{o.status === "live" && !trainsItself(o) && " It does not train by itself."}</p>}
       </div>}</Panel>
@@ -111,6 +113,7 @@ function doubt(o: any, results: any): string {
     const said = doubtfulDays(o, results);
     return `${who} not shown to be best: ${said.found}. ${said.text}`;
   }
+  if (winner.visits_warning) return `${who} not shown to be best: the visitors of another variant return more often. ${perVisitor(o, results)}`;
   const why = doubts[winner.reason]?.why(results);
   if (why) return `${who} not shown to be best: ${why}.`;
   if (!v) return `${who} not shown to be best: a visitor gets the best variant with a chance of ${pct(winner.prob_best)}.`;

@@ -215,6 +215,13 @@ export function doubtfulDays(o: any, results: any): { found: string; text: strin
   };
 }
 
+/** The figures of a winner's warning that a rival's visitors return more often. */
+export function perVisitor(o: any, results: any): string {
+  const { leader, rival } = results.winner.visits_warning;
+  const brings = (v: any) => `${amount(v.reward_per_visitor)}${numeric(o) ? "" : " rewards"} in ${amount(v.exposures_per_visitor)} visits`;
+  return `${results.winner.variant_number ? "On average" : "Where it leads,"} a visitor brings ${brings(leader)} with ${named(results, leader.variant_number)}, and ${brings(rival)} with ${named(results, rival.variant_number)}.`;
+}
+
 /** Names the context factors that nearly no visitor has. The names are as the application must send them. */
 export function unknownFactors(results: any): string {
   const names: string[] = results.unknown_context_factors;
@@ -263,6 +270,13 @@ export function finding(o: any, results?: any): Conclusion {
   if (live && w?.days_warning) {
     const said = doubtfulDays(o, results);
     return { answer: `Not decided: ${said.found}`, text: `${said.text} ${text}`, decided: false, broken: true };
+  }
+  if (live && w?.visits_warning) {
+    const remedy = o.training_data_config.attribution.type === "first_touch" ? "" : " To compare visitors, ask whoever made it for a new one with “first_touch”.";
+    return {
+      answer: `Not decided: ${named(results, w.visits_warning.leader.variant_number)} leads per visit, but is not shown to lead per visitor`, decided: false, harmful, broken: true,
+      text: `${perVisitor(o, results)} It chooses by the reward per visit, so it can prefer the variant that brings less.${remedy} ${text}`,
+    };
   }
   if (live && w?.reason === "confounded") {
     const factor = field(w.confounding_factor);

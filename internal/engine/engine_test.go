@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -42,11 +43,25 @@ func testConfig(dir string) Config {
 	return c
 }
 
+// testLog shows a node's warnings if the test fails. A node may still write after the test has ended.
 func testLog(t testing.TB) zerolog.Logger {
-	if testing.Verbose() {
-		return zerolog.New(zerolog.NewTestWriter(t)).Level(zerolog.WarnLevel)
-	}
-	return zerolog.Nop()
+	var warnings atomic.Pointer[string]
+	warnings.Store(new(string))
+	cleanup(t, func() {
+		if text := *warnings.Load(); text != "" && (t.Failed() || testing.Verbose()) {
+			t.Log("the warnings of a node:\n" + text)
+		}
+	})
+	return zerolog.New(zerolog.SyncWriter(lastLines{&warnings})).Level(zerolog.WarnLevel).With().Timestamp().Logger()
+}
+
+// lastLines has the last 4 KiB that one goroutine at a time has written.
+type lastLines struct{ text *atomic.Pointer[string] }
+
+func (l lastLines) Write(b []byte) (int, error) {
+	all := *l.text.Load() + string(b)
+	l.text.Store(new(all[max(0, len(all)-4096):]))
+	return len(b), nil
 }
 
 // node is an engine with the tenant t1, and what tests ask of it.

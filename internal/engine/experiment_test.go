@@ -42,6 +42,10 @@ func (n *node) experiment(raw json.RawMessage) *catalogue.Experiment {
 	if err != nil {
 		n.t.Fatalf("CreateExperiment() = %v", err)
 	}
+	// The time on which three nodes agree can be milliseconds ahead, and outcomes before the start do not count.
+	if x.StartedAt < now()+1000 {
+		until(n.t, n.ctx, func() bool { return now() >= x.StartedAt })
+	}
 	return x
 }
 

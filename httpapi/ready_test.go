@@ -93,25 +93,30 @@ func TestUnknownKeyOfANodeThatIsNotReady(t *testing.T) {
 }
 
 // A node that has started has the state of its last snapshot, in which a revoked key is valid and a
-// new model does not exist. It answers from that only if it finds no leader.
+// new model does not exist. It only scores from that, and only if it finds no leader.
 func TestNoAnswersBeforeTheNodeHasCaughtUp(t *testing.T) {
 	s := startServer(t, nil, testRoutes)
-	want := func(when string, status int) {
+	want := func(when string, scores, others bool) {
 		t.Helper()
-		if r := s.do(get, "/items", "viewer@t1", ""); r.status != status {
-			t.Errorf("%s: got %d %s, want %d", when, r.status, r.body, status)
+		for _, c := range []struct {
+			method, path, body string
+			answers            bool
+		}{{post, "/echo", "{}", scores}, {get, "/items", "", others}, {post, "/items", "{}", others}} {
+			if r := s.do(c.method, c.path, "editor@t1", c.body); c.answers && r.status >= 300 || !c.answers && r.status != 503 {
+				t.Errorf("%s: %s %s = %d %s, want an answer: %v", when, c.method, c.path, r.status, r.body, c.answers)
+			}
 		}
 	}
 	s.gate.broken = decision.Errorf(decision.KindUnavailable, "catching up")
 	s.gate.stale.Store(true)
 	s.openedAt = s.now().Add(time.Hour)
-	want("while it looks for a leader", 503)
+	want("while it looks for a leader", false, false)
 	s.openedAt = s.now().Add(-leaderSearch)
-	want("when it has found none", 200)
+	want("when it has found none", true, false)
 	s.gate.stale.Store(false)
-	want("while it catches up", 503)
+	want("while it catches up", false, false)
 	s.gate.broken = nil
-	want("when it has caught up", 200)
+	want("when it has caught up", true, true)
 	s.gate.broken = decision.Errorf(decision.KindUnavailable, "the disk is full")
-	want("when it is not ready later", 200)
+	want("when it is not ready later", true, true)
 }

@@ -83,8 +83,8 @@ func bindRoutes(routes []*route, m *metrics) error {
 	return nil
 }
 
-// readsState reports whether a route answers from this node's copy of the tenants' state: scores
-// and reads. The routes of operators and the status of the cluster are needed at any time.
+// readsState reports whether a route depends on this node's copy of the tenants' state. The routes
+// of operators and the status of the cluster are needed at any time.
 func (rt *route) readsState() bool {
-	return !rt.write && rt.access != public && rt.access != operator && !(rt.tenantless && rt.waits)
+	return rt.access != public && rt.access != operator && !(rt.tenantless && rt.waits)
 }

@@ -124,7 +124,7 @@ func (rq *request) logged(line *zerolog.Event) *zerolog.Event {
 func (rq *request) admit(ctx *fasthttp.RequestCtx) error {
 	h := &ctx.Request.Header
 	if rq.route.readsState() {
-		if err := rq.server.checkCaughtUp(); err != nil {
+		if err := rq.server.checkCaughtUp(rq.route); err != nil {
 			return err
 		}
 	}

@@ -116,13 +116,13 @@ func (s *Server) open(g gate) {
 	s.opened.Store(true)
 }
 
-// leaderSearch is how long a node that has started looks for a leader before it answers without one.
+// leaderSearch is how long a node that has started looks for a leader before it scores without one.
 const leaderSearch = 5 * time.Second
 
 // checkCaughtUp refuses while the node has not been ready since its start. It has the state of its
 // last snapshot then: without newer models, and with keys that were revoked since. A node that
-// cannot catch up answers from that state, as stale.
-func (s *Server) checkCaughtUp() error {
+// cannot catch up answers only scores from that state, as stale.
+func (s *Server) checkCaughtUp(rt *route) error {
 	if s.caughtUp.Load() {
 		return nil
 	}
@@ -130,7 +130,7 @@ func (s *Server) checkCaughtUp() error {
 	switch {
 	case err == nil:
 		s.caughtUp.Store(true)
-	case !s.gate.Stale() || s.now().Sub(s.openedAt) < leaderSearch:
+	case rt.class != ClassScore || !s.gate.Stale() || s.now().Sub(s.openedAt) < leaderSearch:
 		s.metrics.reject(rejectEarly)
 		return decision.Errorf(decision.KindUnavailable, "the node is starting: %s", asError(err).Msg)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/jobs"
 	"github.com/praetor-engine/praetor/internal/engine/notifications"
+	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/testenv"
 )
 
@@ -164,6 +165,20 @@ func TestALaggingNodeDoesNotDeny(t *testing.T) {
 	}
 	_, _, err := nodes[0].Registry.UpdateModel(nodes[0].ctx, nodes[0].w(), "absent", catalogue.ModelFields{})
 	wantError(t, "UpdateModel() of what nobody knows", err, decision.KindNotFound, "")
+}
+
+// An outcome without a family would teach the models of all families.
+func TestALaggingNodeKnowsTheModelOfAnOutcome(t *testing.T) {
+	t.Parallel()
+	nodes := trio(t)
+	for i := range 30 {
+		writer, other := nodes[i%3], nodes[(i+1)%3]
+		m := writer.model(fmt.Sprint("m", i), decision.LogisticRegression)
+		other.record(machine.OutcomeInput{Outcome: decision.Outcome{CustomerID: "c", OfferID: "a", Type: "accept", ModelID: m.Key}})
+		if o := other.newest(); o.Family != m.Family || o.ModelID != m.ID {
+			t.Fatalf("got the family %q and the model %q, want %q and %q", o.Family, o.ModelID, m.Family, m.ID)
+		}
+	}
 }
 
 // A job is followed, listed and cancelled at every node, and keeps the others from

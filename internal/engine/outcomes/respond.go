@@ -38,6 +38,9 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 	if err != nil {
 		return dst, core.Receipt{}, err
 	}
+	if err := s.awaitModels(ctx, t.ID, outcomes); err != nil {
+		return dst, core.Receipt{}, err
+	}
 	refused := s.join(ctx, t, &w.Principal, outcomes)
 	from := len(dst)
 	valid := 0
@@ -78,6 +81,19 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 	}
 	s.logOutcomes(w.Principal.TenantID, outcomes, dst[from:], gone)
 	return dst, receipt, nil
+}
+
+// awaitModels catches up if an outcome names a model that this node does not know. The model may
+// be new, and without its family the outcome would teach all families.
+func (s *Outcomes) awaitModels(ctx context.Context, tenantID string, outcomes []machine.OutcomeInput) error {
+	for i := range outcomes {
+		if name := outcomes[i].ModelID; name != "" {
+			if _, known := s.registry.FamilyOf(tenantID, s.registry.ModelID(tenantID, name)); !known {
+				return s.Barrier(ctx)
+			}
+		}
+	}
+	return nil
 }
 
 // Backlog returns the count of a tenant's outcomes in bulk requests on this node. Its sandboxes

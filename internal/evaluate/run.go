@@ -72,6 +72,7 @@ func Run(ctx context.Context, decisions []Decision, p Policy, estimators []strin
 		r.Estimates = append(r.Estimates, r.estimate(name, samples))
 	}
 	r.warn(samples, audience)
+	r.warnOfRepeats(kept, chances)
 	return r, nil
 }
 
@@ -216,4 +217,37 @@ func count(samples []Sample, f func(*Sample) bool) (n int) {
 		}
 	}
 	return n
+}
+
+// manyRepeats is the difference in repeats, as a share of all decisions, from which a report warns.
+const manyRepeats = 0.1
+
+// warnOfRepeats warns if the policy would give customers their previous offer again more often than the
+// log did, or less often. An estimate is of single decisions with the logged past, so it has no fatigue
+// that the policy itself would cause. The decisions are in the order of time.
+func (r *Report) warnOfRepeats(decisions []Decision, chances [][]float64) {
+	var logged, policy float64
+	last := map[string]int{}
+	for i := range decisions {
+		d := &decisions[i]
+		j, returns := last[d.customer()]
+		if last[d.customer()] = i; !returns || d.customer() == "" {
+			continue
+		}
+		before := &decisions[j]
+		if d.Candidates[d.Choice].OfferID == before.Candidates[before.Choice].OfferID {
+			logged++
+		}
+		earlier := make(map[string]float64, len(before.Candidates))
+		for c, chance := range chances[j] {
+			earlier[before.Candidates[c].OfferID] = chance
+		}
+		for c, chance := range chances[i] {
+			policy += chance * earlier[d.Candidates[c].OfferID]
+		}
+	}
+	if n := float64(len(decisions)); math.Abs(policy-logged) > manyRepeats*n {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the policy would repeat a customer's previous offer in %.0f %% of the decisions, the log did in %.0f %%. "+
+			"If customers tire of offers, the estimates favour whichever repeats more, and can reverse the verdict; only an experiment shows that", 100*policy/n, 100*logged/n))
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -326,6 +327,34 @@ func TestIntervalsDoNotDependOnOtherEstimators(t *testing.T) {
 		}
 		if want := alone.Estimates[0]; !reflect.DeepEqual(e, want) {
 			t.Errorf("%s: got %v next to the others, want %v as alone", e.Estimator, *e.Interval, *want.Interval)
+		}
+	}
+}
+
+// firstCandidate always chooses the first candidate.
+type firstCandidate struct{}
+
+func (firstCandidate) Choose(_ *Decision, dst []float64) []float64 { return append(dst, 1, 0) }
+
+// The estimates cannot know of the fatigue that a policy causes when it repeats offers.
+func TestAWarningOfRepeats(t *testing.T) {
+	for _, test := range []struct {
+		name      string
+		customers int
+		first     float64 // the log's chance of the first offer
+		warns     bool
+	}{{"a rotation", 40, 0.5, true}, {"a log that repeats too", 40, 0.98, false}, {"nobody returns", 400, 0.5, false}} {
+		rng, log := rand.New(rand.NewPCG(5, 5)), make([]Decision, 400)
+		for i := range log {
+			log[i] = Decision{ID: strconv.Itoa(i), CustomerID: strconv.Itoa(i % test.customers),
+				Candidates: []Candidate{{OfferID: "a", Propensity: test.first}, {OfferID: "b", Propensity: 1 - test.first}}}
+			if rng.Float64() > test.first {
+				log[i].Choice = 1
+			}
+		}
+		r, err := Run(t.Context(), log, firstCandidate{}, []string{Logged})
+		if err != nil || contains(r.Warnings, "previous offer in 90 %") != test.warns || !test.warns && contains(r.Warnings, "previous offer") {
+			t.Errorf("%s: got %q, %v, want a warning: %v", test.name, r.Warnings, err, test.warns)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -137,4 +138,27 @@ func TestFirstContactNeedsItsLevel(t *testing.T) {
 	if got := n.Node.Level(); got != modelconfig.LevelFirstContact {
 		t.Errorf("got level %d, want %d", got, modelconfig.LevelFirstContact)
 	}
+}
+
+// A history has neither rankings nor silence. A model that would miss contacts by that says so.
+func TestATrainingWarnsOfContactsThatNoHistoryHas(t *testing.T) {
+	t.Parallel()
+	const silence, impressions = `{"reward":{"silence":"negative"}}`, `{"features":["impressions"]}`
+	n := fresh(t)
+	check := func(key, inputs, learning, want string) {
+		t.Helper()
+		m := n.model(key, decision.LogisticRegression, "interactionFeatures", inputs, "learningConfig", learning)
+		n.train(m.ID)
+		metrics := string(n.get(m.ID).Metrics)
+		if !strings.Contains(metrics, want) || want == "" && strings.Contains(metrics, "send an impression") {
+			t.Errorf("%s: got the metrics %s, want the warning %q", key, metrics, want)
+		}
+	}
+	n.record(slices.DeleteFunc(mixed(80), func(o machine.OutcomeInput) bool { return o.Type == "impression" })...)
+	check("answers", negativesInput, `{}`, "")
+	check("no-impressions", impressions, `{}`, "has no impressions")
+	check("silence", impressions, silence, "do not count silence")
+	n.record(outcome("impression", "c", "o"))
+	check("silence-and-impressions", impressions, silence, "")
+	check("silence-and-negatives", negativesInput, silence, "do not count silence")
 }

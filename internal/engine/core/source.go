@@ -46,6 +46,7 @@ type Source struct {
 	offerName                atomic.Pointer[offerName]
 	dropped                  atomic.Pointer[learn.Dropped]
 	unrecorded               atomic.Pointer[unrecorded]
+	contacts                 atomic.Pointer[contacts]
 }
 
 // Describe adds to a training's metrics how its rows were held out, and what the last scan left out.
@@ -66,6 +67,7 @@ func (s *Source) Describe(m *learn.Metrics) {
 		m.Warnings = append(m.Warnings, s.open.warning)
 	}
 	m.Warnings = append(m.Warnings, s.offerName.Load().warnings(s.Spec)...)
+	m.Warnings = append(m.Warnings, s.contacts.Load().warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.dropped.Load().Warnings()...)
 	m.Warnings = append(m.Warnings, s.ties.Load().Warnings()...)
 	if m.Evaluation == learn.EvaluationHoldout {
@@ -89,9 +91,12 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	var scratch decision.Row
 	window := s.windows()
 	isOpen, isLost := s.incomplete(window)
+	impression := s.impressionTypes()
 	scan := func(f func(*decision.Outcome) error) error {
 		var unjoined, ignoredSilence, answers int64
+		var contacts contacts
 		defer func() {
+			s.contacts.Store(&contacts)
 			s.unjoined.Store(unjoined)
 			s.ignoredSilence.Store(ignoredSilence)
 			s.answers.Store(answers)
@@ -114,6 +119,7 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 					answers++
 				}
 			}
+			contacts.count(o, impression(o.Type))
 			pasts.Correct(o)
 			return f(o)
 		}
@@ -142,10 +148,10 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 		return f(&ex)
 	}
 	if t, ok := types.Of(s.Spec.Type); s.At == 0 || s.AnyOrder || !ok || !t.Learns(s.Spec) {
-		return s.Spec.JoinImpressions(scan, s.impressionTypes(), &dropped, example)
+		return s.Spec.JoinImpressions(scan, impression, &dropped, example)
 	}
 	timeline := learn.Timeline{Spec: s.Spec, Window: window, Next: example, Mix: s.Spec.Type == decision.ContextualBandit}
-	if err := s.Spec.JoinImpressions(scan, s.impressionTypes(), &dropped, timeline.Add); err != nil {
+	if err := s.Spec.JoinImpressions(scan, impression, &dropped, timeline.Add); err != nil {
 		return err
 	}
 	mixed, err := timeline.Flush()

@@ -21,7 +21,7 @@ func declaration(p part.Part, c part.Command) declared {
 		}
 		return m.audited(ctx, h, v, func() (any, error) {
 			m.publish(ctx, p)
-			return c.Apply(&part.Entry{TenantID: h.Tenant, At: ctx.at, Machine: &entry{m, ctx}}, v)
+			return c.Apply(&part.Entry{TenantID: h.Tenant, At: ctx.at, Level: m.Catalogue.Settings().Level, Machine: &entry{m, ctx}}, v)
 		})
 	}}
 }
@@ -44,7 +44,7 @@ func (m *Machine) publish(ctx *entryContext, parts ...part.Part) {
 func (m *Machine) removeCopies(ctx *entryContext, tenantID, customerID, importID string) error {
 	for _, p := range m.Own {
 		if c, ok := p.(part.Copier); ok {
-			if err := c.Remove(&part.Entry{TenantID: tenantID, At: ctx.at, Machine: &entry{m, ctx}}, tenantID, customerID, importID); err != nil {
+			if err := c.Remove(&part.Entry{TenantID: tenantID, At: ctx.at, Level: m.Catalogue.Settings().Level, Machine: &entry{m, ctx}}, tenantID, customerID, importID); err != nil {
 				return err
 			}
 			m.publish(ctx, p)

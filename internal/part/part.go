@@ -25,8 +25,8 @@ type Part interface {
 	// Restore reads into a new part what Capture gave.
 	Restore(form string) error
 	// Adopt takes a tenant of another cluster's part, which has the same type and is not used any
-	// more. What numbers things for all tenants numbers them anew.
-	Adopt(from Part, tenantID string)
+	// more. What numbers things for all tenants numbers them anew. level is that of this log.
+	Adopt(from Part, tenantID string, level uint8)
 	// DropTenant forgets a deleted tenant.
 	DropTenant(id string)
 	// Publish shows readers the present state. It is called when a log entry that may have
@@ -122,6 +122,7 @@ type Entity struct {
 type Entry struct {
 	TenantID string        // whose command it is; empty: the cluster's own
 	At       decision.Time // the log's time
+	Level    uint8         // the log's level
 	Machine
 }
 

@@ -186,7 +186,7 @@ func (s *State) sections() []section {
 			name: p.Name(), later: i > 0, capture: func() encoder { return returns(p.Capture()) },
 			restore: func(form string) error { defer p.Publish(); return p.Restore(form) },
 			drop:    func(t *catalogue.Tenant) { p.DropTenant(t.ID) },
-			adopt:   func(from *State, _, is *catalogue.Tenant) { p.Adopt(from.Own[i], is.ID) },
+			adopt:   func(from *State, _, is *catalogue.Tenant) { p.Adopt(from.Own[i], is.ID, s.Catalogue.Settings().Level) },
 		})
 	}
 	return append(all, section{

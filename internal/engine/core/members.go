@@ -13,7 +13,7 @@ import (
 // different builds ask each other, so a number never changes.
 const (
 	AskDecisions = 1 // for the decisions of outcomes, in the form of package pending
-	AskMoving    = 2 // for the decisions of a tenant: part, tenant's id
+	AskMoving    = 2 // for the decisions of a tenant: part, tenant's id, from level 16 its number
 	AskTake      = 3 // to take some: tenant's number and id, decisions
 	AskLost      = 4 // for a loss that is not in the log yet
 	AskSilent    = 5 // for pending.Silent
@@ -36,11 +36,22 @@ func (c *Core) lastLook() *Look { return cmp.Or(c.look.Load(), &Look{}) }
 
 // LossOf returns the loss of a member's open decisions, as it is if the member never answers again.
 func (c *Core) LossOf(member string, now decision.Time) loss.Loss {
-	return c.lastLook().lossOf(member, now)
+	return c.lossOf(c.lastLook(), member, now)
 }
 
-func (l *Look) lossOf(member string, now decision.Time) loss.Loss {
-	return loss.Loss{Node: decision.NodeNumber(member), Through: cmp.Or(l.Seen[member], now) - loss.Lag/2, Started: now}
+func (c *Core) lossOf(l *Look, member string, now decision.Time) loss.Loss {
+	return loss.Loss{Node: decision.NodeNumber(member), Through: cmp.Or(l.Seen[member], now) - loss.Lag/2, Started: now, Members: c.MemberNumbers()}
+}
+
+// MemberNumbers returns the Members of a loss that happens now.
+func (c *Core) MemberNumbers() (all []uint32) {
+	if c.Level() < loss.LevelMembers {
+		return nil
+	}
+	for _, m := range c.Node.Status().Members {
+		all = append(all, decision.NodeNumber(m.ID))
+	}
+	return all
 }
 
 // Absent returns that loss for each member that is absent.
@@ -48,7 +59,7 @@ func (c *Core) Absent() (all []loss.Loss) {
 	l := c.lastLook()
 	for _, member := range slices.Sorted(maps.Keys(l.Seen)) {
 		if l.At-l.Seen[member] >= MinAbsence {
-			lost := l.lossOf(member, l.At)
+			lost := c.lossOf(l, member, l.At)
 			lost.Reported = l.At // a node that is cut off decides on
 			all = append(all, lost)
 		}

@@ -100,7 +100,7 @@ func (s *Outcomes) reportLoss(ctx context.Context, node, tenantID string, throug
 	if s.Level() < loss.Level {
 		return false
 	}
-	lost := loss.Loss{Node: decision.NodeNumber(node), TenantID: tenantID, Through: through, Started: started}
+	lost := loss.Loss{Node: decision.NodeNumber(node), TenantID: tenantID, Through: through, Started: started, Members: s.MemberNumbers()}
 	if s.Level() >= command.LevelOutage {
 		lost.Reported = decision.Time(s.Node.Now())
 	}

@@ -197,7 +197,7 @@ func (s *Outcomes) reportOutage(ctx context.Context, tenant uint32, o pending.Ou
 	}
 	if all := core.Part[*loss.List](s.Core); len(all.Of(id))-len(all.Of("")) < maxTenantOutages {
 		// A node notices a moment late that it has no leader.
-		lost := loss.Loss{Node: decision.NodeNumber(s.NodeID), TenantID: id, Through: o.Since - loss.Lag, Started: o.Since, Outage: o.Until - o.Since}
+		lost := loss.Loss{Node: decision.NodeNumber(s.NodeID), TenantID: id, Through: o.Since - loss.Lag, Started: o.Since, Outage: o.Until - o.Since, Members: s.MemberNumbers()}
 		if _, _, err := core.Do[machine.Nothing](ctx, s.Core, &command.Header{Kind: loss.KindReport}, lost); err != nil {
 			s.Log.Debug().Err(err).Msg("an outage of writes waits to be recorded")
 			return false

@@ -189,7 +189,7 @@ func (l *Lake) Remove(e *part.Entry, tenantID, customerID, importID string) erro
 
 // Adopt implements part.Part. The other cluster has a lake of its own, so none of the tenant's
 // history is in this one.
-func (l *Lake) Adopt(part.Part, string) {}
+func (l *Lake) Adopt(part.Part, string, uint8) {}
 
 // DropTenant implements part.Part.
 func (l *Lake) DropTenant(id string) {

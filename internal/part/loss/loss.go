@@ -22,7 +22,10 @@ const Level = 7
 // LevelMoved is the level of a report that names a tenant.
 const LevelMoved = 14
 
-// maxLosses bounds the list; the oldest make room.
+// LevelMembers is the level from which a loss has Members, and tenants share the list fairly.
+const LevelMembers = 16
+
+// maxLosses bounds the list; see makeRoom.
 const maxLosses = 1000
 
 // Lag is how far Through may be behind the end of a node, in milliseconds: it moves on every second.
@@ -45,6 +48,14 @@ type Loss struct {
 	// Reported is when the node, or the leader, could write the report; 0: not known. A node that takes no writes
 	// decides on while Through stands still, and clients repeat their answers until writes are back.
 	Reported decision.Time `json:"reported,omitempty" since:"15"`
+	// Members are the numbers of the cluster's nodes at the report; empty: not known. A decision whose id
+	// names none of them came with its tenant from another cluster, and any node may have had it.
+	Members []uint32 `json:"members,omitempty" since:"16"`
+}
+
+// mayHold reports whether the node may have had a decision whose id names a node.
+func (l *Loss) mayHold(made uint32) bool {
+	return l.Node == made || len(l.Members) > 0 && !slices.Contains(l.Members, made)
 }
 
 // outageReach is how many times its own length an outage reaches back. Answers get rarer with time, so
@@ -78,7 +89,7 @@ func Has(all []Loss, o *decision.Outcome, window decision.Time) bool {
 	if id, ok := decision.ParseDecisionID(o.DecisionID); ok {
 		second := decision.Time(id.Seconds) * 1000
 		return slices.ContainsFunc(all, func(l Loss) bool {
-			return l.Node == id.Node && second+1000+l.reach(window) > l.Through && second <= l.Started
+			return second+1000+l.reach(window) > l.Through && second <= l.Started && l.mayHold(id.Node)
 		})
 	}
 	// An id that the client chose names no node. So the decisions of all nodes are
@@ -138,15 +149,32 @@ func of(all []Loss, tenantID string) []Loss {
 // has reports whether the loss is known. It may be reported more than once, and by several nodes.
 func (s *List) has(l Loss) bool {
 	return slices.ContainsFunc(s.all, func(known Loss) bool {
-		known.Reported = l.Reported
-		return known == l
+		return known.Node == l.Node && known.Through == l.Through && known.Started == l.Started && known.TenantID == l.TenantID && known.Outage == l.Outage
 	})
 }
 
-func (s *List) add(l Loss) {
+func (s *List) add(l Loss, level uint8) {
 	if !s.has(l) {
-		s.all = append(slices.Clone(s.all[max(len(s.all)+1-maxLosses, 0):]), l)
+		s.all = append(makeRoom(slices.Clone(s.all), level), l)
 	}
+}
+
+// makeRoom removes from a full list the oldest loss of the tenant that has the most. The losses of all tenants
+// count as those of one more. Each tenant that moves in brings a copy of its old cluster's list.
+func makeRoom(all []Loss, level uint8) []Loss {
+	for len(all) >= maxLosses {
+		oldest := 0
+		if level >= LevelMembers {
+			counts, most := map[string]int{}, 0
+			for i := range all {
+				counts[all[i].TenantID]++
+				most = max(most, counts[all[i].TenantID])
+			}
+			oldest = slices.IndexFunc(all, func(l Loss) bool { return counts[l.TenantID] == most })
+		}
+		all = slices.Delete(all, oldest, oldest+1)
+	}
+	return all
 }
 
 // Name implements part.Part.
@@ -158,7 +186,7 @@ func (s *List) Commands() []part.Command {
 		if l.Outage == 0 && !s.has(l) {
 			e.Machine.LoseSilence(l.Through, l.TenantID, "")
 		}
-		s.add(l)
+		s.add(l, e.Level)
 		return part.Nothing{}, nil
 	}
 	absent := func(e *part.Entry, a Absence) (part.Nothing, error) {
@@ -192,10 +220,10 @@ func (s *List) Restore(form string) error {
 }
 
 // Adopt implements part.Part.
-func (s *List) Adopt(from part.Part, tenantID string) {
+func (s *List) Adopt(from part.Part, tenantID string, level uint8) {
 	for _, l := range of(from.(*List).all, tenantID) {
 		l.TenantID = tenantID
-		s.add(l)
+		s.add(l, level)
 	}
 }
 

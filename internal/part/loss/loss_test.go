@@ -3,6 +3,8 @@ package loss
 import (
 	"encoding/json"
 	"errors"
+	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -12,8 +14,8 @@ import (
 func TestWhatALossHas(t *testing.T) {
 	const window = 60_000
 	from, to := New(), New()
-	from.add(Loss{Node: 1, Through: 100_000, Started: 120_000})
-	to.Adopt(from, "t")
+	from.add(Loss{Node: 1, Through: 100_000, Started: 120_000}, LevelMembers)
+	to.Adopt(from, "t", LevelMembers)
 	to.Publish()
 	id := func(node, second uint32) string {
 		return string(decision.DecisionID{Node: node, Seconds: second}.Append(nil))
@@ -42,6 +44,18 @@ func TestWhatALossHas(t *testing.T) {
 	}
 }
 
+// A node may have had the decisions of another cluster's nodes, but not those of another member.
+func TestALossHasDecisionsThatMoved(t *testing.T) {
+	all := []Loss{{Node: 1, Through: 100_000, Started: 120_000, Members: []uint32{1, 2}}}
+	for id, want := range map[decision.DecisionID]bool{
+		{Node: 1, Seconds: 90}: true, {Node: 2, Seconds: 90}: false, {Node: 3, Seconds: 90}: true, {Node: 3, Seconds: 30}: false,
+	} {
+		if got := Has(all, &decision.Outcome{DecisionID: string(id.Append(nil))}, 60_000); got != want {
+			t.Errorf("got %v for %+v", got, id)
+		}
+	}
+}
+
 // A short outage does not cost a long reward window.
 func TestHowFarAnOutageReachesBack(t *testing.T) {
 	all := []Loss{{Through: 998_000, Started: 1_000_000, Outage: 10_000}}
@@ -62,8 +76,8 @@ func TestWhatFollowsALoss(t *testing.T) {
 	const window = 10_000
 	for reported, last := range map[decision.Time]decision.Time{0: 112_000, 150_000: 190_000} {
 		s := New()
-		s.add(Loss{Through: 100_000, Started: 120_000, Reported: reported})
-		s.add(Loss{Through: 100_000, Started: 120_000, Reported: 200_000})
+		s.add(Loss{Through: 100_000, Started: 120_000, Reported: reported}, LevelMembers)
+		s.add(Loss{Through: 100_000, Started: 120_000, Reported: 200_000}, LevelMembers)
 		for at, want := range map[decision.Time]bool{100_000: false, 100_001: true, last: true, last + 1: false} {
 			if got := Follows(s.all, at, window); got != want {
 				t.Errorf("got %v at %d for %+v", got, at, s.all)
@@ -85,7 +99,7 @@ func FuzzRestore(f *testing.F) {
 			return
 		}
 		p.Publish()
-		New().Adopt(p, "b")
+		New().Adopt(p, "b", LevelMembers)
 		p.DropTenant("a")
 		again, err := p.Capture()()
 		if err := errors.Join(err, New().Restore(string(again))); err != nil {
@@ -102,6 +116,28 @@ func TestALossOfAWrongClockHasNoLaterDecisions(t *testing.T) {
 		o := decision.Outcome{DecisionID: string(decision.DecisionID{Node: 1, Seconds: second}.Append(nil))}
 		if has, follows := Has(all, &o, window), Follows(all, decision.Time(second)*1000+20_000, window); has != want || follows != want {
 			t.Errorf("second %d: got %v and %v, want %v", second, has, follows, want)
+		}
+	}
+}
+
+// Each tenant that moves in brings the losses of its old cluster.
+func TestMovesPushOutNoLossOfTheCluster(t *testing.T) {
+	old := New()
+	for i := range 50 {
+		old.add(Loss{Node: 1, Started: decision.Time(i)}, LevelMembers)
+	}
+	for level, want := range map[uint8]int{LevelMembers - 1: 1, LevelMembers: 2} {
+		s := New()
+		s.add(Loss{Node: 2}, level)
+		for i := range 25 {
+			s.Adopt(old, strconv.Itoa(i), level)
+		}
+		s.add(Loss{Node: 3}, level)
+		if got := of(s.all, "resident"); len(got) != want || len(s.all) != maxLosses {
+			t.Errorf("level %d: got %v of %d losses, want %d of %d", level, got, len(s.all), want, maxLosses)
+		}
+		if first := of(s.all, "0"); level == LevelMembers && !slices.ContainsFunc(first, func(l Loss) bool { return l.Started == 49 }) {
+			t.Errorf("the first tenant has %v, want its latest loss", first)
 		}
 	}
 }

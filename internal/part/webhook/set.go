@@ -195,7 +195,7 @@ func (s *Set) Delete(tenantID, id string) error {
 }
 
 // Adopt implements part.Part.
-func (s *Set) Adopt(from part.Part, tenantID string) {
+func (s *Set) Adopt(from part.Part, tenantID string, _ uint8) {
 	for _, r := range from.(*Set).All() {
 		if r.TenantID != tenantID {
 			continue

@@ -131,3 +131,72 @@ func TestANodeIsDownDuringAMove(t *testing.T) {
 	to.place(catalogue.Home)
 	to.wantOnlyNewRows(m, now()+3000)
 }
+
+// The node that decided comes back when the tenant cannot write any more. The new cluster rejoins
+// the answers of the time between, also after a restart, and none twice.
+func TestRejoinsMoveWithTheirTenant(t *testing.T) {
+	t.Parallel()
+	withBothIDs(t, func(t *testing.T, clientIDs bool) {
+		t.Parallel()
+		from, to := fresh(t).naming(clientIDs), start(t, t.TempDir(), withNodeID("new"))
+		g := from.beforeGap()
+		from.Outcomes.RecordSilence(from.ctx, now())
+		from.recordUnjoined(g.accepts[20:30]...)
+		from.Outcomes.RecordSilence(from.ctx, now())
+		from.recordUnjoined(g.accepts[30:40]...)
+		from.leave(to)
+		if clientIDs { // with the engine's ids the node has not looked yet
+			from.Outcomes.RecordSilence(from.ctx, now())
+		}
+		to.Outcomes.RecordSilence(to.ctx, now())
+		if lost := from.handOver(to); len(lost) != 0 {
+			t.Errorf("got losses of the nodes %q, want none", lost)
+		}
+		to.Outcomes.RecordSilence(to.ctx, now())
+		to = to.restart(t)
+		to.place(catalogue.Home)
+		to.record(g.accepts[40:]...)
+		to.wantTruth(g)
+	})
+}
+
+// Neither the node that has the decisions nor the one that gets them is the one that is asked.
+func TestRejoinsMoveBetweenOtherNodes(t *testing.T) {
+	t.Parallel()
+	from, to := trio(t), trioOf(t, nil)
+	g := from[0].beforeGap()
+	from[0].Outcomes.RecordSilence(from[0].ctx, now())
+	from[0].recordUnjoined(g.accepts[20:]...)
+	from[0].leave(to[0])
+	for _, n := range []*node{from[1], to[1]} {
+		if err := n.Barrier(n.ctx); err != nil {
+			t.Fatal(err)
+		}
+	}
+	from[1].handOver(to[1])
+	to[0].place(catalogue.Home)
+	to[0].wantTruth(g)
+}
+
+func withNodeID(id string) func(*Config) { return func(c *Config) { c.Cluster.NodeID = id } }
+
+// The ids of the decisions name a node of the old cluster, and a node with another id loses them. That
+// stays known when the tenant moves back.
+func TestACrashAfterAMove(t *testing.T) {
+	t.Parallel()
+	from, to, back := fresh(t), start(t, t.TempDir(), withNodeID("new")), start(t, t.TempDir())
+	m := from.model("m", decision.ContextualBandit)
+	from.everyTenthAccepts(m, 100, now())
+	from.leave(to)
+	from.handOver(to)
+	to.place(catalogue.Home)
+	to = to.killed(t)
+	to.wantOnlyNewRows(m, now()+3000)
+	to.leave(back)
+	to.handOver(back)
+	back.place(catalogue.Home)
+	back.Training.Clock = to.Training.Clock
+	if rows := back.train(m.ID).SampleCount; rows != 300 {
+		t.Errorf("after the move back a training has %d rows, want 300", rows)
+	}
+}

@@ -183,8 +183,8 @@ func TestWhatIsLearnedDoesNotDependOnTheDecidingNode(t *testing.T) {
 	caughtUp(n)
 	until(t, n.ctx, func() bool {
 		n.Outcomes.RecordSilence(n.ctx, now())
-		index, behind := n.local.progress.Rejoined()
-		return len(behind) == 0 && index >= n.Machine.Unjoined.Load()
+		done := n.local.progress.Rejoined()
+		return len(done.Tenants) == 0 && done.Index >= n.Machine.Unjoined.Load()
 	})
 	for _, c := range cells {
 		if lead.tenant = c.tenant; c.fields == "undone" {

@@ -35,6 +35,7 @@ type Progress struct {
 	reported         atomic.Bool
 	rejoined         uint64
 	behind           behind
+	rewinds          uint64 // calls of Rewind
 
 	outageMu sync.Mutex // not mu, which is held while a report waits for the log
 	outages  map[uint32]Outage
@@ -139,19 +140,48 @@ func (p *Progress) Advance(through decision.Time, tenants map[uint32]decision.Ti
 	return p.write(0, 0)
 }
 
-// Rejoined returns the log index up to which no outcome waits for this node to join it, and the
-// tenants that have a lower one. The map must not be changed.
-func (p *Progress) Rejoined() (index uint64, tenants map[uint32]uint64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.rejoined, p.behind.Rejoined
+// Rejoined says how far a node has joined outcomes to its decisions.
+type Rejoined struct {
+	Index   uint64            // of the log; no outcome up to it waits for this node
+	Tenants map[uint32]uint64 // those that are behind; the map must not be changed
+	rewinds uint64
 }
 
-// SetRejoined sets what Rejoined returns.
-func (p *Progress) SetRejoined(index uint64, tenants map[uint32]uint64) {
+// Of returns the index of a tenant.
+func (r Rejoined) Of(tenant uint32) uint64 {
+	if index, late := r.Tenants[tenant]; late {
+		return index
+	}
+	return r.Index
+}
+
+// Rejoined returns how far this node is.
+func (p *Progress) Rejoined() Rejoined {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.rejoined, p.behind.Rejoined = index, tenants
+	return Rejoined{p.rejoined, p.behind.Rejoined, p.rewinds}
+}
+
+// SetRejoined sets what Rejoined returns, unless Rewind was called since that returned was.
+func (p *Progress) SetRejoined(was Rejoined, index uint64, tenants map[uint32]uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if was.rewinds == p.rewinds {
+		p.rejoined, p.behind.Rejoined = index, tenants
+	}
+}
+
+// Rewind notes that a tenant's outcomes after a log index may wait for this node: it has taken
+// decisions from a node that was only so far.
+func (p *Progress) Rewind(tenant uint32, index uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.rewinds++
+	next := map[uint32]uint64{}
+	maps.Copy(next, p.behind.Rejoined)
+	// Also if this node is further behind: it reads the history unasked only for the tenants that are listed.
+	next[tenant] = min(index, Rejoined{Index: p.rejoined, Tenants: next}.Of(tenant))
+	p.behind.Rejoined = next
 }
 
 // Saved notes that the node stops and has saved its decisions.

@@ -2,7 +2,11 @@ package cells
 
 import (
 	"context"
+	"encoding/binary"
 	"encoding/json"
+	"errors"
+	"math"
+	"strings"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -13,6 +17,40 @@ import (
 	"github.com/praetor-engine/praetor/internal/wire"
 )
 
+// From levelRejoined on, a piece of decisions may begin with rejoinedBegin and a uvarint: the log index up to
+// which their node has rejoined the tenant's outcomes. It cannot go on while the tenant's writes wait. Rows
+// keep their indexes in the new cluster, so the node that takes the decisions goes on from there.
+const (
+	levelRejoined = 16
+	rejoinedBegin = '^' // no decision begins with it
+)
+
+// pieceOf returns one part of a tenant's decisions at this node. With the number 0 it has no index.
+func pieceOf(s *pending.Store, progress *pending.Progress, number uint32, id string, part int) []byte {
+	var head []byte
+	if number != 0 {
+		head = wire.AppendUvarint([]byte{rejoinedBegin}, progress.Rejoined().Of(number))
+	}
+	if piece := s.AppendTenant(head, id, part); len(piece) > len(head) {
+		return piece
+	}
+	return nil
+}
+
+// readPiece returns the decisions of a piece and its index, which is the largest if it has none.
+func readPiece(piece string, number uint32, id string) (all []pending.Moved, rejoined uint64, err error) {
+	rejoined = math.MaxUint64
+	if rest, ok := strings.CutPrefix(piece, string(rejoinedBegin)); ok {
+		r := wire.NewReader(rest)
+		if rejoined = r.Uvarint(); r.Err() != nil {
+			return nil, 0, r.Err()
+		}
+		piece = r.Rest()
+	}
+	all, err = pending.ReadMoved(piece, number, id)
+	return all, rejoined, err
+}
+
 // Answer answers another node.
 func Answer(s *pending.Store, progress *pending.Progress, question []byte) ([]byte, error) {
 	if question[0] == core.AskLost {
@@ -21,15 +59,20 @@ func Answer(s *pending.Store, progress *pending.Progress, question []byte) ([]by
 	r := wire.NewReader(string(question[1:]))
 	if question[0] == core.AskMoving {
 		part, id := r.Byte(), r.String()
-		return s.AppendTenant(nil, id, int(part)), r.Close()
+		var number uint32
+		if r.Len() > 0 {
+			number = uint32(r.Uvarint())
+		}
+		return pieceOf(s, progress, number, id, int(part)), r.Close()
 	}
 	number, id := uint32(r.Uvarint()), r.String()
 	if r.Err() != nil {
 		return nil, r.Err()
 	}
-	all, err := pending.ReadMoved(r.Rest(), number, id)
+	all, rejoined, err := readPiece(r.Rest(), number, id)
 	if err == nil {
 		s.Take(all)
+		progress.Rewind(number, rejoined)
 	}
 	return nil, err
 }
@@ -37,13 +80,17 @@ func Answer(s *pending.Store, progress *pending.Progress, question []byte) ([]by
 // Decisions calls write with the decisions of a tenant that wait for outcomes, on all nodes, and
 // then with the losses of decisions. A node that does not answer is such a loss.
 func (s *Cells) Decisions(ctx context.Context, id string, write func(piece []byte) error) error {
+	t, err := s.Machine.Directory.Tenant(id)
+	if err != nil {
+		return err
+	}
 	var named []loss.Loss
 	for _, member := range s.Node.Status().Members {
 		losses, unanswered := s.unreportedAt(ctx, member.ID)
 		for part := 0; part < pending.Parts && unanswered == nil; part++ {
 			var all []byte
-			if all, unanswered = s.decisionsAt(ctx, member.ID, id, part); unanswered == nil && len(all) > 0 {
-				if err := write(all); err != nil {
+			if all, unanswered = s.decisionsAt(ctx, member.ID, &t, part); unanswered == nil && len(all) > 0 {
+				if err := write(s.plainIfJoined(ctx, &t, all)); err != nil {
 					return err
 				}
 			}
@@ -60,11 +107,35 @@ func (s *Cells) Decisions(ctx context.Context, id string, write func(piece []byt
 	return s.writeLosses(ctx, id, named, write)
 }
 
-func (s *Cells) decisionsAt(ctx context.Context, member, id string, part int) ([]byte, error) {
-	if member == s.NodeID {
-		return s.pending.AppendTenant(nil, id, part), nil
+// plainIfJoined removes the index from a piece if no outcome after it can be rejoined. That is the usual
+// case, and a cluster with an older build can then read the piece.
+func (s *Cells) plainIfJoined(ctx context.Context, t *catalogue.Tenant, piece []byte) []byte {
+	if piece[0] != rejoinedBegin {
+		return piece
 	}
-	return s.Node.AskMember(ctx, member, wire.AppendString([]byte{core.AskMoving, byte(part)}, id))
+	rejoined, size := binary.Uvarint(piece[1:])
+	if size <= 0 || s.Machine.History.ScanFrom(ctx, t.Ordinal, rejoined, math.MaxUint64, func(o *decision.Outcome) error {
+		if o.MayRejoin(s.Level()) {
+			return errUnjoined
+		}
+		return nil
+	}) != nil {
+		return piece
+	}
+	return piece[1+size:]
+}
+
+var errUnjoined = errors.New("an outcome has no decision")
+
+func (s *Cells) decisionsAt(ctx context.Context, member string, t *catalogue.Tenant, part int) ([]byte, error) {
+	question := wire.AppendString([]byte{core.AskMoving, byte(part)}, t.ID)
+	if s.Level() >= levelRejoined {
+		question = wire.AppendUvarint(question, uint64(t.Ordinal))
+	}
+	if member == s.NodeID {
+		return Answer(s.pending, s.progress, question)
+	}
+	return s.Node.AskMember(ctx, member, question)
 }
 
 // members returns the ids of the members by their numbers.
@@ -91,7 +162,7 @@ func (s *Cells) TakeDecisions(ctx context.Context, id string, piece []byte) ([]a
 // take gives each decision to the node that its outcome will be looked for at: to the one that its
 // id names, or it stays here.
 func (s *Cells) take(ctx context.Context, t *catalogue.Tenant, decisions []byte) error {
-	all, err := pending.ReadMoved(string(decisions), t.Ordinal, t.ID)
+	all, rejoined, err := readPiece(string(decisions), t.Ordinal, t.ID)
 	if err != nil {
 		return decision.Errorf(decision.KindBadRequest, "the decisions cannot be read: %v", err)
 	}
@@ -107,8 +178,10 @@ func (s *Cells) take(ctx context.Context, t *catalogue.Tenant, decisions []byte)
 		}
 	}
 	s.pending.Take(own)
+	s.progress.Rewind(t.Ordinal, rejoined)
 	for member, b := range others {
-		question := append(wire.AppendString(wire.AppendUvarint([]byte{core.AskTake}, uint64(t.Ordinal)), t.ID), b...)
+		question := wire.AppendString(wire.AppendUvarint([]byte{core.AskTake}, uint64(t.Ordinal)), t.ID)
+		question = append(wire.AppendUvarint(append(question, rejoinedBegin), rejoined), b...)
 		if _, err := s.Node.AskMember(ctx, member, question); err != nil {
 			return err
 		}

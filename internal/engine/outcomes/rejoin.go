@@ -24,11 +24,11 @@ const maxEarly = 60_000
 // rejoin joins the outcomes that came while this node was away. It leaves those of the waiting tenants for
 // later, and adds the tenants for which it fails. It reports false if it has failed for one.
 func (s *Outcomes) rejoin(ctx context.Context, waiting map[uint32]bool) (ok bool) {
-	all, behind := s.progress.Rejoined()
+	was := s.progress.Rejoined()
 	through := s.Machine.History.Applied()
-	unjoined := s.Machine.Unjoined.Load() > all && s.pending.Stats().Decisions > 0
-	if !unjoined && len(behind) == 0 {
-		s.progress.SetRejoined(through, nil)
+	unjoined := s.Machine.Unjoined.Load() > was.Index && s.pending.Stats().Decisions > 0
+	if !unjoined && len(was.Tenants) == 0 {
+		s.progress.SetRejoined(was, through, nil)
 		return true
 	}
 	if s.Level() < command.LevelRejoin {
@@ -36,12 +36,10 @@ func (s *Outcomes) rejoin(ctx context.Context, waiting map[uint32]bool) (ok bool
 	}
 	ok, left := true, map[uint32]uint64{}
 	for _, t := range s.Machine.Directory.Tenants() {
-		after, late := behind[t.Ordinal]
-		if !late {
-			if after = all; !unjoined {
-				continue
-			}
+		if _, late := was.Tenants[t.Ordinal]; !late && !unjoined {
+			continue
 		}
+		after := was.Of(t.Ordinal)
 		if !waiting[t.Ordinal] {
 			if err := s.rejoinTenant(ctx, &t, after, through); err != nil && ctx.Err() == nil && decision.KindOf(err) == decision.KindInternal {
 				s.Log.Warn().Err(err).Str("tenant", t.ID).Msg("outcomes that came while this node was away stay without their decisions")
@@ -58,7 +56,7 @@ func (s *Outcomes) rejoin(ctx context.Context, waiting map[uint32]bool) (ok bool
 			left[t.Ordinal] = after
 		}
 	}
-	s.progress.SetRejoined(through, left)
+	s.progress.SetRejoined(was, through, left)
 	return ok
 }
 

@@ -1,0 +1,24 @@
+package pending
+
+import (
+	"maps"
+	"path/filepath"
+	"testing"
+)
+
+// A rejoin that began before decisions were taken does not make the node forget their outcomes.
+func TestRewind(t *testing.T) {
+	p, err := OpenProgress(filepath.Join(t.TempDir(), "progress"), 0, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.SetRejoined(p.Rejoined(), 10, nil)
+	was := p.Rejoined()
+	p.Rewind(1, 5)
+	p.Rewind(1, 7)
+	p.Rewind(2, 20)
+	p.SetRejoined(was, 30, nil)
+	if got, want := p.Rejoined().Tenants, (map[uint32]uint64{1: 5, 2: 10}); !maps.Equal(got, want) {
+		t.Errorf("the tenants are at %v, want %v", got, want)
+	}
+}

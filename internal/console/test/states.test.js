@@ -401,7 +401,7 @@ state("channels without impressions, good days and new offers mislead nobody", a
   await page.reload();
   const text = await says("today", /same customers answer again/);
   assert.match(text, /^17\.0\s% of 2\s200 impressions and answers were a yes\n[^]*Without the new offer fresh, whose answers may still come, it is 19\.4\s%/);
-  assert.match(text, /no offer stands out[^]*\ncard\s[^]*\d+ of 700 shown\s+16\.3\s%[^]*\npeak\s/);
+  assert.match(text, /no offer stands out[^]*\ncard\s[^]*\d+ answers, 700 shown\s+16\.3\s%[^]*\npeak\s/);
   assert.match(text, /fresh new since \d+ \w+, answers may still come/);
   await page.setViewportSize({ width: 390, height: 800 });
   assert.ok(await page.getByLabel("Order").evaluate((menu) => menu.getBoundingClientRect().right <= 390), "the menu fits a phone");

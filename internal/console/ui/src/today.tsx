@@ -227,7 +227,7 @@ function Rows(props: RowsProps) {
         <tr key={o.offerId + "/" + o.categoryId}>
           <th scope="row">{o.name} <small>{silent(o) ? "no answer since yesterday" : remark(o, offers, base.of(o), falls)}</small>{base.byChannel && <Channels of={o} worth={worth(o)} />}</th>
           <td class="wide quiet">{o.categoryId}</td>
-          <td class="n">{num(o.responses)}{reached(o) > o.responses && <small> of {num(reached(o))} shown</small>}</td>
+          <td class="n">{num(o.responses)}{reached(o) > o.responses && <small> {o.responses === 1 ? "answer" : "answers"}, {num(reached(o))} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
           <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) || lifted(o, offers).length ? "" : tone(o, offers, base.of(o))} />}
             <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, compared with ${pct(base.of(o))}`}</span></td>

@@ -206,7 +206,7 @@ export class Client {
 
   /** Reports the reward of a visitor who was served a variant of a public optimization; it counts once. A page needs no key for it. */
   async reward(optimization: string, variant: Variant, value?: number): Promise<Schemas["V2PageRewardAnswer"]> {
-    if (Number.isNaN(value)) throw new TypeError("value is NaN, which would count as 1; give the amount, or do not report the reward");
+    if (value === null || Number.isNaN(value)) throw new TypeError(`value is ${value}, which would count as 1; give the amount, or do not report the reward`);
     return this.#call({
       method: "POST",
       path: `/api/v2/optimizations/${encodeURIComponent(optimization)}/reward`,

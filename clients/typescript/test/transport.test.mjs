@@ -41,8 +41,9 @@ test("a query leaves out what has no value", async () => {
   assert.deepEqual(urls, ["http://n1.test/api/v1/offers?days=0"]);
 });
 
-test("a reward of NaN is refused", async () => {
+test("a reward of NaN or null is refused", async () => {
   const { sent, client } = answering("{}");
   await assert.rejects(client.reward("id", { token: "t" }, NaN), /would count as 1/);
+  await assert.rejects(client.reward("id", { token: "t" }, null), /null, which would count as 1/);
   assert.equal(sent.length, 0);
 });

@@ -49,6 +49,9 @@ const (
 	markWhole      = markTime | 64
 	markOutage     = markTime | 128
 	markSilenceOff = markTime | 128 | 1
+	// The flags of an original.
+	originalByContact = 1
+	originalShown     = 2
 )
 
 // LevelDecided is the level of the builds that read the time of an outcome's decision.
@@ -145,13 +148,21 @@ func AppendOutcome(b []byte, o *decision.Outcome) []byte {
 }
 
 // appendOriginal appends index and place of the id as uvarints, model, offer, category and channel, the
-// class and ByContact as a byte each, the summary, and the earlier kinds.
+// class and flags as a byte each, Shown as a varint if flagged, the summary, and the earlier kinds.
 func appendOriginal(b []byte, o *decision.Original) []byte {
 	b = wire.AppendUvarint(wire.AppendUvarint(b, o.ID.Index), uint64(o.ID.Seq))
 	for _, s := range [...]string{o.ModelID, o.OfferID, o.CategoryID, o.ChannelID} {
 		b = wire.AppendString(b, s)
 	}
-	b = wire.AppendBool(append(b, byte(o.Class)), o.ByContact)
+	flags := byte(0)
+	if o.ByContact {
+		flags = originalByContact
+	}
+	if b = append(b, byte(o.Class)); o.Shown == 0 {
+		b = append(b, flags)
+	} else {
+		b = wire.AppendVarint(append(b, flags|originalShown), int64(o.Shown))
+	}
 	if b = AppendKinds(AppendSummary(b, &o.Before), o.Earlier); o.Whole {
 		b = AppendRow(AppendRow(wire.AppendString(append(b, markWhole), o.Family), o.Attributes), o.OfferAttributes)
 	}
@@ -159,11 +170,20 @@ func appendOriginal(b []byte, o *decision.Original) []byte {
 }
 
 func readOriginal(r *wire.Reader) *decision.Original {
-	return &decision.Original{
+	o := &decision.Original{
 		ID:      decision.InteractionID{Index: r.Uvarint(), Seq: uint32(r.Uvarint())},
 		ModelID: r.String(), OfferID: r.String(), CategoryID: r.String(), ChannelID: r.String(),
-		Class: decision.Classification(r.Byte()), ByContact: r.Bool(), Before: ReadSummary(r), Earlier: ReadKinds(r),
+		Class: decision.Classification(r.Byte()),
 	}
+	flags := r.Byte()
+	if flags > originalByContact|originalShown {
+		r.Fail("unknown flags %#x of an original", flags)
+	}
+	if flags&originalShown != 0 {
+		o.Shown = decision.Time(r.Varint())
+	}
+	o.ByContact, o.Before, o.Earlier = flags&originalByContact != 0, ReadSummary(r), ReadKinds(r)
+	return o
 }
 
 // AppendKinds appends kinds of outcomes: a count, then type and class of each.

@@ -41,7 +41,7 @@ func TestOutcomeRoundTrip(t *testing.T) {
 	elsewhere := rejoin
 	elsewhere.OtherChannel, elsewhere.DecidedChannel = true, "mail"
 	whole := elsewhere
-	whole.Original = &decision.Original{ID: rejoin.Original.ID, Whole: true, Family: "f", Attributes: full.Attributes, OfferAttributes: full.Context}
+	whole.Original = &decision.Original{ID: rejoin.Original.ID, Shown: 4, Whole: true, Family: "f", Attributes: full.Attributes, OfferAttributes: full.Context}
 	inOutage := whole
 	inOutage.InOutage, inOutage.SilenceOff = true, true
 	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin, elsewhere, whole, inOutage} {

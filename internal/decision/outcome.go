@@ -124,6 +124,8 @@ type Outcome struct {
 	// ByContact: the figures of offers count it on the day of its impression; set when applied. An undo
 	// needs it, as the outcome may be older than that way to count.
 	ByContact bool
+	// Shown is, of a yes or a no, when its decision had its latest impression; set when applied. 0: not known.
+	Shown Time
 
 	// Provisional: no outcome of the decision came yet, and models that learn from silence
 	// count it as a negative until one does. Such an outcome is in no history.
@@ -141,6 +143,7 @@ type Original struct {
 	ModelID, OfferID, CategoryID, ChannelID string // as the client sent them
 	Class                                   Classification
 	ByContact                               bool
+	Shown                                   Time
 	Before                                  Summary
 	Earlier                                 []OutcomeKind
 
@@ -157,7 +160,7 @@ const LevelWhole = 15
 func (o *Outcome) AsRecorded() Outcome {
 	r := o.Original
 	recorded := Outcome{
-		ID: r.ID, Type: o.Type, Class: r.Class, ByContact: r.ByContact, At: o.At, CustomerID: o.CustomerID, DecisionID: o.DecisionID, Family: o.Family,
+		ID: r.ID, Type: o.Type, Class: r.Class, ByContact: r.ByContact, Shown: r.Shown, At: o.At, CustomerID: o.CustomerID, DecisionID: o.DecisionID, Family: o.Family,
 		ModelID: r.ModelID, OfferID: r.OfferID, CategoryID: r.CategoryID, ChannelID: r.ChannelID, Before: r.Before, Earlier: r.Earlier, ImportID: o.ImportID,
 	}
 	if r.Whole {

@@ -16,11 +16,12 @@ import (
 //	format     1 byte   rowFormat
 //	outcome    as in the log, see command.AppendOutcome
 //	resolved   1 byte   bits 0–1: classification; bit 2: a summary follows; bit 3:
-//	                    earlier outcomes follow; bit 4: Outcome.ByContact
+//	                    earlier outcomes follow; bit 4: Outcome.ByContact; bit 5: shown follows
 //	summary    impressions, positives, negatives as uvarints, last contact as a
 //	           varint; only when flagged
 //	earlier    the kinds of outcomes that the decision had before: count, then type
 //	           and class of each; only when flagged
+//	shown      Outcome.Shown as a varint; only when flagged
 //
 // A row of a customer who was erased, or of an import that was undone, is the byte
 // rowErased alone.
@@ -31,7 +32,8 @@ const (
 	flagBefore    = 4
 	flagEarlier   = 8
 	flagByContact = 16
-	resolvedFlags = classMask | flagBefore | flagEarlier | flagByContact
+	flagShown     = 32
+	resolvedFlags = classMask | flagBefore | flagEarlier | flagByContact | flagShown
 )
 
 // appendTail appends what applying an outcome added to it.
@@ -46,12 +48,18 @@ func appendTail(b []byte, o *decision.Outcome) []byte {
 	if o.ByContact {
 		resolved |= flagByContact
 	}
+	if o.Shown != 0 {
+		resolved |= flagShown
+	}
 	b = append(b, resolved)
 	if resolved&flagBefore != 0 {
 		b = summaries.AppendSummary(b, &o.Before)
 	}
 	if resolved&flagEarlier != 0 {
 		b = command.AppendKinds(b, o.Earlier)
+	}
+	if resolved&flagShown != 0 {
+		b = wire.AppendVarint(b, int64(o.Shown))
 	}
 	return b
 }
@@ -87,6 +95,9 @@ func readTail(r *wire.Reader, o *decision.Outcome) {
 	}
 	if resolved&flagEarlier != 0 {
 		o.Earlier = command.ReadKinds(r)
+	}
+	if resolved&flagShown != 0 {
+		o.Shown = decision.Time(r.Varint())
 	}
 }
 

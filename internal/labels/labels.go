@@ -17,13 +17,16 @@ import (
 	"github.com/praetor-engine/praetor/internal/wire"
 )
 
-// The bounds of what is remembered of a tenant. A decision costs about 60 bytes; when
-// there are more, those whose first outcome came longest ago are forgotten, and a second
+// The bounds of what is remembered of a tenant. When
+// there are more decisions, those whose first outcome came longest ago are forgotten, and a second
 // outcome of theirs would count as a first one.
 const (
 	MaxDecisions = 1 << 20
 	Lifetime     = decision.Time(8 * 24 * 60 * 60 * 1000) // above the longest reward window
 )
+
+// DecisionBytes is about what a decision costs in memory.
+const DecisionBytes = 68
 
 // Level is the level of the log from which each family has its own decisions, and a decision that
 // was answered is no provisional silence in the figures.
@@ -41,6 +44,9 @@ const levelRejoin = 14
 
 // levelReopened is the level of the log from which a decision is marked if an undo has opened it again.
 const levelReopened = 16
+
+// levelShown is the level of the log from which a decision has the time of its impression.
+const levelShown = 16
 
 // maxKinds is how many kinds of outcomes a tenant's decisions can be marked with; further
 // ones are not remembered.
@@ -80,6 +86,8 @@ type answered struct {
 	// From levelImports on, if an import brought the first answer:
 	answers uint8  // how many it has; once at the maximum, it stays there
 	source  uint16 // sourceOf all of them, or mixed
+	// From levelShown on:
+	shown decision.Time // of its latest impression, as the client dated it; 0: none
 }
 
 // The marks of a decision.
@@ -120,7 +128,8 @@ func familyOf(o *decision.Outcome) uint32 {
 // mix is the decision's part in the digest: the finalizer of splitmix64 (Steele, Lea, Flood
 // 2014) over all that it has.
 func (a answered) mix() uint64 {
-	return hash.Mix(a.hash ^ uint64(a.at)*0x9e3779b97f4a7c15 ^ bits.RotateLeft64(a.had*0xbf58476d1ce4e5b9, 31) ^ a.extra()*0x94d049bb133111eb)
+	return hash.Mix(a.hash ^ uint64(a.at)*0x9e3779b97f4a7c15 ^ bits.RotateLeft64(a.had*0xbf58476d1ce4e5b9, 31) ^ a.extra()*0x94d049bb133111eb ^
+		bits.RotateLeft64(uint64(a.shown)*0x9e3779b97f4a7c15, 17))
 }
 
 // New returns an empty memory.
@@ -172,9 +181,27 @@ func (m *Memory) Add(tenantNumber uint32, o *decision.Outcome, at decision.Time,
 	return earlier
 }
 
+// Show notes the time of an impression that was added. To a yes or a no it gives that of its decision,
+// as Shown, unless a rejoin has brought one.
+func (m *Memory) Show(tenantNumber uint32, o *decision.Outcome, impression bool, level uint8) {
+	t, answer := m.tenants[tenantNumber], o.Class != decision.Neutral && o.Shown == 0
+	if t == nil || level < levelShown || o.DecisionID == "" || !impression && !answer {
+		return
+	}
+	switch a, _ := t.find(o); {
+	case a == nil:
+	case impression:
+		t.sum -= a.mix()
+		a.shown = max(a.shown, decision.Time(o.At))
+		t.sum += a.mix()
+	default:
+		o.Shown = a.shown
+	}
+}
+
 // Rejoin notes a rejoin, and reports whether it is the first of its outcome. It is remembered like a
 // decision that has the outcome's id. An outcome without a family may have been added to another
-// family's decision. It is then added to its own, and gets that one's Earlier.
+// family's decision. It is then added to its own, and gets that one's Earlier and Shown.
 func (m *Memory) Rejoin(tenantNumber uint32, o *decision.Outcome, at decision.Time, level uint8) bool {
 	recorded := o.AsRecorded()
 	if m.Rejoined(tenantNumber, &recorded) {
@@ -185,7 +212,7 @@ func (m *Memory) Rejoin(tenantNumber uint32, o *decision.Outcome, at decision.Ti
 	t := m.tenants[tenantNumber]
 	a, _ := t.find(o)
 	if taken, _ := t.find(&recorded); taken != a {
-		o.Earlier = m.Add(tenantNumber, o, at, level)
+		o.Earlier, o.Shown = m.Add(tenantNumber, o, at, level), 0
 	} else if a != nil && !o.Answered() && (decision.OutcomeKind{Type: o.Type, Class: o.Class}).Answers() {
 		t.sum -= a.mix()
 		a.mark(early, o.Counted == nil)
@@ -269,6 +296,9 @@ func (m *Memory) Remove(tenantNumber uint32, o *decision.Outcome) (last, others 
 	}
 	switch {
 	case !kind.Answers():
+		if a.shown == decision.Time(o.At) { // the import may come again with other times
+			a.shown = 0
+		}
 		return false, false
 	case a.answers == 0: // not counted
 		last = !repeats && a.had&t.answerBits() == 0
@@ -436,7 +466,7 @@ type capturedTenant struct {
 	runs    []run
 }
 
-// Capture copies the memory: at most 32 MiB for each tenant, some milliseconds.
+// Capture copies the memory: at most 40 MiB for each tenant, some milliseconds.
 func (m *Memory) Capture() Capture {
 	var c Capture
 	for _, number := range slices.Sorted(maps.Keys(m.tenants)) {
@@ -454,20 +484,25 @@ func (m *Memory) Capture() Capture {
 // evictions, the kinds of outcomes (type, class), and the decisions, oldest first: hash (8
 // bytes), time since the one before (varint) and kinds (uvarint). In version 2 answered.extra
 // (uvarint) follows the kinds. In version 3 the runs follow the decisions too: a count, then of each
-// the place of its first decision and its steps.
-const plainVersion, extraVersion, runsVersion = 1, 2, 3
+// the place of its first decision and its steps. In version 4 answered.shown (varint) follows extra.
+const plainVersion, extraVersion, runsVersion, shownVersion = 1, 2, 3, 4
 
 // version is the oldest that has room for the memory, so that older builds read it below Level.
 func (c Capture) version() byte {
+	if c.has(func(a answered) bool { return a.shown != 0 }) {
+		return shownVersion
+	}
 	if slices.ContainsFunc(c, func(t capturedTenant) bool { return len(t.runs) > 0 }) {
 		return runsVersion
 	}
-	for i := range c {
-		if slices.ContainsFunc(c[i].ring, func(a answered) bool { return a.extra() != 0 }) {
-			return extraVersion
-		}
+	if c.has(func(a answered) bool { return a.extra() != 0 }) {
+		return extraVersion
 	}
 	return plainVersion
+}
+
+func (c Capture) has(f func(answered) bool) bool {
+	return slices.ContainsFunc(c, func(t capturedTenant) bool { return slices.ContainsFunc(t.ring, f) })
 }
 
 // Append appends the binary form, which is canonical.
@@ -489,6 +524,9 @@ func (c Capture) Append(b []byte) []byte {
 			if version >= extraVersion {
 				b = wire.AppendUvarint(b, a.extra())
 			}
+			if version >= shownVersion {
+				b = wire.AppendVarint(b, int64(a.shown))
+			}
 			last = a.at
 		}
 		if version >= runsVersion {
@@ -506,8 +544,8 @@ func Restore(s string) (*Memory, error) {
 	}
 	r := wire.NewReader(s)
 	version := r.Byte()
-	if version < plainVersion || version > runsVersion {
-		r.Fail("labels of decisions have version %d, want %d to %d", version, plainVersion, runsVersion)
+	if version < plainVersion || version > shownVersion {
+		r.Fail("labels of decisions have version %d, want %d to %d", version, plainVersion, shownVersion)
 	}
 	for range r.Count(4) {
 		number := uint32(r.Uvarint())
@@ -526,6 +564,9 @@ func Restore(s string) (*Memory, error) {
 				extra := r.Uvarint()
 				a.family, a.marks = uint32(extra>>1), uint8(extra&early|extra>>56&reopened)
 				a.answers, a.source = uint8(extra>>33), uint16(extra>>41)
+			}
+			if version >= shownVersion {
+				a.shown = decision.Time(r.Varint())
 			}
 			last = a.at
 			t.push(a, m.max)

@@ -64,14 +64,14 @@ func (c *clockCase) serve(n int, at decision.Time) {
 	}
 }
 
-func (c *clockCase) restart() {
-	c.t.Helper()
-	before := c.digest().Sum()
-	if err := c.m.Restore(c.snapshotOf()); err != nil {
-		c.t.Fatal(err)
+func (l *logless) restart() {
+	l.t.Helper()
+	before := l.digest().Sum()
+	if err := l.m.Restore(l.snapshotOf()); err != nil {
+		l.t.Fatal(err)
 	}
-	if after := c.digest().Sum(); after != before {
-		c.t.Errorf("got the digest %s after a restart, want %s", after, before)
+	if after := l.digest().Sum(); after != before {
+		l.t.Errorf("got the digest %s after a restart, want %s", after, before)
 	}
 }
 

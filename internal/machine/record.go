@@ -86,6 +86,7 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 		}
 		awaited = m.answered(ctx, t, o)
 	}
+	m.Labels.Show(t.Ordinal, o, impression, m.Catalogue.Settings().Level)
 	ctx.batch.Record(t.Ordinal, o, []byte(rec.Encoded), impression)
 	m.count(ctx, t, o, impression)
 	if !awaited {
@@ -103,7 +104,7 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 // rejoin puts an outcome in the place of the one that it repeats; false if that has happened before.
 func (m *Machine) rejoin(ctx *entryContext, t *tenantRuntime, o *decision.Outcome, impression bool) bool {
 	recorded, level := o.AsRecorded(), m.Catalogue.Settings().Level
-	o.Class, o.Before, o.Earlier = recorded.Class, recorded.Before, recorded.Earlier
+	o.Class, o.Before, o.Earlier, o.Shown = recorded.Class, recorded.Before, recorded.Earlier, recorded.Shown
 	first := m.Labels.Rejoin(t.Ordinal, o, ctx.at, level)
 	if first {
 		m.Offers.Undo(t.ID, &recorded, impression, level)

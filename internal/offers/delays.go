@@ -50,14 +50,19 @@ const (
 )
 
 // contactAt returns the time for which an outcome counts: that of its decision's impression, if there was one.
-// Nothing remembers when that was, so it is taken to be the customer's last contact with the offer.
+// Where Shown is not known, as below level 16 of the log, it is the customer's last contact with the offer.
 func contactAt(o *decision.Outcome, impression bool) decision.Time {
 	at := decision.Time(o.At)
 	if !o.ByContact || impression || o.Class == decision.Neutral || !shown(o) {
 		return at
 	}
 	decided, _ := o.DecidedAt()
-	contact := max(decision.Time(o.Before.LastContactAt), decided) // an anonymous customer has no last contact
+	last := decision.Time(o.Before.LastContactAt)
+	contact := max(last, decided) // an anonymous customer has no last contact
+	// A last contact between the decision and Shown is right: the page showed another offer later.
+	if o.Shown != 0 && (last >= o.Shown || last < max(decided, at-maxDelay)) {
+		contact = o.Shown
+	}
 	if contact > at || at-contact > maxDelay {
 		return at
 	}

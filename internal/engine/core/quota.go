@@ -50,7 +50,7 @@ func (q *Quota) measure() (sum int64, accounts int) {
 	for id, t := range m.Directory.Tenants() {
 		// The labels are for the apply goroutine alone: every outcome counts as that of a decision.
 		answered := min(m.History.Count(t.Ordinal), labels.MaxDecisions)
-		bytes[t.Owner()] += 60*answered + m.History.SummaryBytes(t.Ordinal) + int64(16*inExperiments[id]+offers.Bytes(id)+trials.Bytes(id))
+		bytes[t.Owner()] += labels.DecisionBytes*answered + m.History.SummaryBytes(t.Ordinal) + int64(16*inExperiments[id]+offers.Bytes(id)+trials.Bytes(id))
 	}
 	for owner, n := range bytes {
 		m.Shares.Account(owner).Measured.Store(n)

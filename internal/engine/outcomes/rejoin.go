@@ -108,7 +108,7 @@ func rejoinOf(recorded *decision.Outcome, level uint8) decision.Outcome {
 	o.IdempotencyKey = ""
 	o.Original = &decision.Original{
 		ID: o.ID, ModelID: o.ModelID, OfferID: o.OfferID, CategoryID: o.CategoryID, ChannelID: o.ChannelID,
-		Class: o.Class, ByContact: o.ByContact, Before: o.Before, Earlier: o.Earlier,
+		Class: o.Class, ByContact: o.ByContact, Shown: o.Shown, Before: o.Before, Earlier: o.Earlier,
 	}
 	if r := o.Original; level >= decision.LevelWhole {
 		r.Whole, r.Family, r.Attributes, r.OfferAttributes = true, o.Family, o.Attributes, o.OfferAttributes

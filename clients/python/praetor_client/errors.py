@@ -68,7 +68,7 @@ def read_error(status: int, headers: Any, body: bytes) -> ApiError:
     request_id = headers.get("X-Request-Id", "")
     try:
         document = json.loads(body)
-        error = document["error"]
+        error = (document["errors"][0] if "errors" in document else document)["error"]  # a bulk request has one for each outcome
         return ApiError(
             status,
             error["message"],

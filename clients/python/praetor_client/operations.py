@@ -5,6 +5,8 @@ from __future__ import annotations
 import warnings
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import chain, islice
+from string import punctuation
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote
 from uuid import uuid4
@@ -13,7 +15,7 @@ from . import portable
 from .errors import ApiError, ModelDiffers, PraetorError
 from .session import Pause, Session, Steps
 from .types import Decision, Score, Variant
-from .values import OFFER, Columns, chunks, content, identifier, ids, labels, named, offers_of, plain, rows, times
+from .values import OFFER, Columns, chunks, content, identifier, ids, labels, named, offers_of, plain, rows, text, times
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -37,7 +39,7 @@ def _model(model: str, action: str = "") -> str:
 def _scorer(model: str | None, family: str | None, action: str) -> str:
     if (model is None) == (family is None):
         raise TypeError("name a model or a family")
-    return _model(model, action) if model else f"/api/v1/families/{quote(str(family), safe='')}{action}"
+    return _model(model, action) if model else f"/api/v1/families/{quote(text(family), safe='')}{action}"
 
 
 def _given(**members: Any) -> JSON:
@@ -120,6 +122,8 @@ def respond(
     If `decision` is just an id of your own, name the `model` that ranked.
     Otherwise a late outcome teaches the models of every family.
     """
+    if value is not None and plain(value) is None:
+        raise ValueError(f"value is {value!r}; give the amount, or None for an outcome without one")
     decision_id = decision
     if isinstance(decision, Decision):
         if not decision.id:
@@ -207,8 +211,8 @@ def train(session: Session, /, model: str) -> Steps[JSON]:
     if silent := metrics.get("ignoredSilence"):
         advice = 'set learningConfig.reward.silence to "negative" and train again'
         warnings.warn(f"{model}: it did not learn {silent} silent decisions and expects too much; {advice}", stacklevel=2)
-    for text in metrics.get("warnings", ()):
-        warnings.warn(f"{model}: {text}", stacklevel=2)
+    for warning in metrics.get("warnings", ()):
+        warnings.warn(f"{model}: {warning}", stacklevel=2)
     return (yield from session.call("GET", _model(model)))
 
 
@@ -350,10 +354,11 @@ def record(
     the offer by its column, the column of offers is one of them.
 
     key names the import, for undo_import. A second run sends only the rows that the
-    history does not have. If the API key may not read the history, the idempotency keys
+    history does not have; new rows must come last. If the API key may not read the history, the idempotency keys
     prevent duplicates; once they are forgotten, a second run is refused. Returns how many rows were new.
     """
-    prefix = key or uuid4().hex
+    prefix = text(key) if key else uuid4().hex
+    ascii_prefix = quote(prefix, safe=punctuation)  # an idempotency key has only visible ASCII characters
     success = labels(frame, target, positive)
     for column in (customer, time):
         if column and frame[column].isna().any():
@@ -368,7 +373,7 @@ def record(
         for n, (row, accepted) in enumerate(zip(_requests(inputs, columns), success)):
             yield {"customerId": f"{prefix}-{n}"} | row | _given(
                 outcome="accept" if accepted else "dismiss", modelId=model,
-                idempotencyKey=f"{prefix}-{n}", importId=prefix, timestamp=moments[n] if moments else None,
+                idempotencyKey=f"{ascii_prefix}-{n}", importId=prefix, timestamp=moments[n] if moments else None,
             )  # fmt: skip
 
     recorded = (yield from _recorded(session, key, timed=bool(time))) if key else Counter[int]()
@@ -384,15 +389,33 @@ def record(
         if recorded.total():
             raise PraetorError(f"the import {key} has {recorded.total()} rows of another table or model, or with other times; choose another key, or undo it")
 
+    # A row's idempotency key is its position. If any new row has the position of a recorded one, the first
+    # new row has. So it is sent alone, and its refusal comes before anything is written.
+    unsent = (o for o in outcomes() if o["idempotencyKey"] not in skipped)
     new = 0
-    for chunk in chunks((o for o in outcomes() if o["idempotencyKey"] not in skipped), OUTCOMES_OF_A_REQUEST):
-        answer = yield from session.call("POST", "/api/v1/respond/bulk", {"outcomes": chunk}, outcomes=True)
-        for failure in answer["errors"]:
-            row = chunk[failure["index"]]["idempotencyKey"].removeprefix(f"{prefix}-")
-            raise PraetorError(f"row {row}: {failure['error']['message']}")
+    for chunk in chain(chunks(islice(unsent, 1 if skipped else 0), 1), chunks(unsent, OUTCOMES_OF_A_REQUEST)):
+        answer = yield from _record_rows(session, chunk)
         # A duplicate that the history did not have is from a try whose answer was lost.
         new += answer["succeeded"] if recorded is None else len(chunk)
     return new
+
+
+def _record_rows(session: Session, outcomes: list[JSON]) -> Steps[JSON]:
+    """Sends rows of an import. The error names the first row that the engine refuses."""
+    try:
+        answer: JSON = yield from session.call("POST", "/api/v1/respond/bulk", {"outcomes": outcomes}, outcomes=True)
+    except ApiError as error:
+        if error.status != 422:  # 422: it refuses every row
+            raise
+        refused, reason, message = outcomes[0], error.reason, error.message
+    else:
+        if not answer["errors"]:
+            return answer
+        first = answer["errors"][0]
+        refused, reason, message = outcomes[first["index"]], first["error"].get("reason"), first["error"]["message"]
+    if reason == "idempotency_key_reused":
+        message = f"the import {refused['importId']} has another row at this position; put new rows last, or undo the import and record the table again"
+    raise PraetorError(f"row {refused['idempotencyKey'].rpartition('-')[2]}: {message}")
 
 
 def _recorded(session: Session, key: str, *, timed: bool) -> Steps[Counter[int] | None]:
@@ -522,7 +545,7 @@ def _unusable_inputs(session: Session, model: str, frame: pd.DataFrame, columns:
 
 def _covered(inputs: set[str], columns: Iterable[object]) -> set[str]:
     """The inputs that are one of the columns, or a member of an object in one."""
-    prefixes = tuple(f"{column}." for column in columns)
+    prefixes = tuple(f"{text(column)}." for column in columns)
     return {name for name in inputs if f"{name}.".startswith(prefixes)}
 
 

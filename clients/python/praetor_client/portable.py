@@ -5,9 +5,11 @@ from __future__ import annotations
 import json
 import warnings
 from collections.abc import Sequence
+from statistics import fmean
 from typing import TYPE_CHECKING, Any
 
 from .errors import ModelDiffers, NotPortable
+from .values import plain, text
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -19,6 +21,7 @@ def logistic_state(pipeline: Any, sample: pd.DataFrame) -> dict[str, Any]:
     """The modelState of a fitted logistic regression, or of a pipeline that ends in one.
 
     Scaling is folded into the weights; a category's weight is named field=value.
+    A missing number counts as the imputer's value, else as a StandardScaler's mean, else as the mean of the sample.
     """
     steps = [step for _, step in pipeline.steps] if hasattr(pipeline, "steps") else [pipeline]
     steps = [step for step in steps if step not in (None, "passthrough")]
@@ -27,7 +30,7 @@ def logistic_state(pipeline: Any, sample: pd.DataFrame) -> dict[str, Any]:
         raise NotPortable(f"{type(model).__name__}: only LogisticRegression can be carried over; {ELSEWHERE}")
     if len(model.classes_) != 2:
         raise NotPortable(f"the model has {len(model.classes_)} classes, the engine's have 2")
-    columns = [str(c) for c in sample.columns]
+    columns = [text(c) for c in sample.columns]
     weights: dict[str, float] = {}
     means: dict[str, float] = {}
     bias = float(model.intercept_[0])
@@ -36,6 +39,11 @@ def logistic_state(pipeline: Any, sample: pd.DataFrame) -> dict[str, Any]:
         bias += _fold(imputer, transformer, fields, left, weights, means)
     if left:
         raise NotPortable(f"{len(left)} weights belong to no input")
+    for field, (_, cells) in zip(columns, sample.items()):
+        if field in weights and field not in means:
+            # Text is left out: the engine takes it as missing, and the comparison of the scores must show that.
+            if numbers := [value for value in map(plain, cells) if isinstance(value, (int, float))]:
+                means[field] = fmean(numbers)
     return {"bias": bias, "weights": weights, "means": means}
 
 
@@ -113,6 +121,8 @@ def _fold(
             weight = left.pop(0) / scale
             add(field, weight)
             bias -= weight * mean
+            if transformer.mean_ is not None:
+                means.setdefault(field, float(transformer.mean_[i]))
     elif kind == "MinMaxScaler" and not transformer.clip:
         for i, field in enumerate(fields):
             weight = left.pop(0)

@@ -10,6 +10,7 @@ import json
 import random
 from collections.abc import Generator, Mapping
 from dataclasses import dataclass, field
+from enum import Enum
 from typing import Any, TypeAlias, TypeVar
 from urllib.parse import urlencode
 from uuid import uuid4
@@ -92,7 +93,7 @@ class Session:
         if body is not None:
             headers["Content-Type"] = "application/json"
             content = json.dumps(body, allow_nan=False, separators=(",", ":")).encode()
-        if query := {k: v for k, v in (query or {}).items() if v is not None}:
+        if query := {k: v.value if isinstance(v, Enum) else v for k, v in (query or {}).items() if v is not None}:
             path += "?" + urlencode({k: str(v).lower() if isinstance(v, bool) else v for k, v in query.items()})
 
         response = yield from self._send(method, path, headers, content)

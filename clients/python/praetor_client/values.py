@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import date, timedelta
 from decimal import Decimal
+from enum import Enum
 from typing import TYPE_CHECKING, Any
 from uuid import UUID
 
@@ -48,11 +49,13 @@ class Columns:
 
 
 def plain(value: Any) -> Any:
-    """The value in types that JSON has. What is missing (NaN, NaT, pandas.NA) is None, and a duration is its seconds."""
+    """The value in types that JSON has. What is missing (NaN, NaT, pandas.NA) is None, a duration is its seconds, and a member of an enum its value."""
     if value is None or isinstance(value, (str, bool, int)) and type(value).__module__ == "builtins":
         return value
+    if isinstance(value, Enum):
+        return plain(value.value)
     if isinstance(value, Mapping):
-        return {str(k): plain(v) for k, v in value.items()}
+        return {text(k): plain(v) for k, v in value.items()}
     if isinstance(value, (list, tuple, set, frozenset)):
         return [plain(v) for v in value]
     if type(value).__name__ in ("NAType", "NaTType"):
@@ -74,12 +77,19 @@ def plain(value: Any) -> Any:
         return plain(float(value))
     if isinstance(value, UUID):
         return str(value)
+    if type(value).__name__ == "Interval":  # of pandas.cut; one empty cell turns the edge 18 into 18.0
+        return re.sub(r"\.0\b", "", str(value))
     return value
+
+
+def text(name: object) -> str:
+    """A name as text. For a member of an enum, str gives "Offer.TRAVEL" and not its value."""
+    return str(name.value if isinstance(name, Enum) else name)
 
 
 def rows(frame: pd.DataFrame) -> Iterator[dict[str, Any]]:
     """The rows as attributes, without what is missing."""
-    columns = [str(c) for c in frame.columns]
+    columns = [text(c) for c in frame.columns]
     if len(set(columns)) < len(columns):
         raise ValueError(f"two columns have one name: {', '.join(sorted(c for c in set(columns) if columns.count(c) > 1))}")
     for _, *row in frame.itertuples(name=None):  # without the index, a frame without columns has no rows
@@ -107,7 +117,7 @@ def identifier(cell: Any, name: object, stored: Any = None) -> str | None:
         exact = 2 ** {2: 11, 4: 24}.get(size, 53)  # from here on, floats skip whole numbers
         if abs(value) >= exact and not isinstance(cell, Decimal):
             raise ValueError(f"{name} has the float {value!r}, which may have lost digits; read the column as text (dtype=str)")
-        value = int(cell)
+        value = int(cell if isinstance(cell, Decimal) else value)
     return None if value is None else str(value)
 
 
@@ -158,7 +168,7 @@ def labels(frame: pd.DataFrame, target: str, positive: Any) -> pd.Series[bool]:
     column = frame[target]
     if column.isna().any():
         raise ValueError(f"{int(column.isna().sum())} rows have no {target}; drop them, or say what they are")
-    success = column == positive
+    success = column.map(plain) == plain(positive) if isinstance(positive, Enum) else column == positive
     if len(frame) and not success.any():
         raise ValueError(f"no {target} is {positive!r}: name the label of a success by `positive`")
     if positive is True and column.nunique() > 2:

@@ -22,6 +22,7 @@ from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import MinMaxScaler, OneHotEncoder, StandardScaler
 
 from praetor_client import Client, ModelDiffers, NotPortable, PraetorError, operations, plot
+from praetor_client.portable import logistic_state
 from praetor_client.session import Session
 from praetor_client.values import plain
 
@@ -248,6 +249,33 @@ def test_sklearn_with_missing_values(client: Client, calls: pd.DataFrame) -> Non
     ])  # fmt: skip
     fitted = make_pipeline(columns, LogisticRegression(max_iter=2000)).fit(inputs, calls["y"])
     client.from_sklearn(fitted, inputs, "missing")
+
+
+@pytest.mark.parametrize("steps, of_training", [
+    ([StandardScaler()], True), ([StandardScaler(with_mean=False)], True), ([StandardScaler(with_mean=False, with_std=False)], False),
+    ([MinMaxScaler()], False), ([], False),
+    ([ColumnTransformer([("a", StandardScaler(), ["credit"]), ("b", MinMaxScaler(), ["credit"])], remainder="passthrough")], True),
+])  # fmt: skip
+def test_sklearn_without_imputer_takes_a_missing_number_as_the_mean(client: Client, steps: list[object], of_training: bool) -> None:
+    inputs, key = pd.DataFrame({"credit": np.arange(600, 800, 5), "age": np.arange(40) % 7}), uuid.uuid4().hex
+    fitted = make_pipeline(*steps, LogisticRegression(max_iter=2000)).fit(inputs, inputs["credit"] + 20 * inputs["age"] < 740)
+    sample = inputs.head(30)
+    client.from_sklearn(fitted, sample, key)
+    at_mean = sample.assign(credit=(inputs if of_training else sample)["credit"].mean())
+    np.testing.assert_allclose(client.score_frame(key, sample.assign(credit=np.nan))["score"], fitted.predict_proba(at_mean)[:, 1], atol=1e-9)
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_an_imputer_wins_over_the_mean(order: int) -> None:
+    inputs = pd.DataFrame({"x": [1.0, 2, 9]})
+    columns = ColumnTransformer([("a", SimpleImputer(strategy="median"), ["x"]), ("b", StandardScaler(), ["x"])][::order])
+    assert logistic_state(make_pipeline(columns, LogisticRegression()).fit(inputs, [0, 0, 1]), inputs)["means"] == {"x": 2}
+
+
+def test_the_mean_of_a_sample_hides_no_number_as_text(client: Client) -> None:
+    inputs = pd.DataFrame({"x": ["1", "2", "9"]})
+    with pytest.raises(ModelDiffers):
+        client.from_sklearn(LogisticRegression().fit(inputs, [0, 0, 1]), inputs.head(1), "texts")
 
 
 def test_what_cannot_be_carried_is_refused(client: Client, calls: pd.DataFrame) -> None:

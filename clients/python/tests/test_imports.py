@@ -174,3 +174,28 @@ def test_a_second_run_with_other_times_is_refused(client: Client) -> None:
     assert [client.record(frame, "y", time="at", key=key) for _ in range(2)] == [2, 0]
     with pytest.raises(PraetorError, match="other times"):
         client.record(frame.assign(at=frame["at"] - pd.Timedelta(days=1)), "y", time="at", key=key)
+
+
+@pytest.mark.parametrize("order", [[4, 5, 0, 1, 2, 3], [0, 1, 4, 3, 2, 5]])
+def test_new_rows_among_the_old_ones_are_refused_whole(client: Client, order: list[int]) -> None:
+    frame, key = pd.DataFrame({"who": list("abcdef"), "y": True}), uuid4().hex
+    client.record(frame[:4], "y", customer="who", key=key)
+    with pytest.raises(PraetorError, match="new rows last"):
+        client.record(frame.iloc[order], "y", customer="who", key=key)
+    assert len(history(client, key)) == 4
+    assert client.record(frame.iloc[[3, 2, 1, 0, 5, 4]], "y", customer="who", key=key) == 2
+
+
+def test_a_refused_row_is_named_and_can_be_sent_later(client: Client) -> None:
+    now, key = pd.Timestamp.now("UTC"), uuid4().hex
+    frame = pd.DataFrame({"who": list("abc"), "at": [now, now + pd.Timedelta(days=9), now], "y": True})
+    for _ in range(2):  # the second request has only this row
+        with pytest.raises(PraetorError, match="^row 1: .*timestamp"):
+            client.record(frame, "y", customer="who", time="at", key=key)
+    assert client.record(frame.assign(at=now), "y", customer="who", time="at", key=key) == 1
+
+
+def test_any_text_names_an_import(client: Client) -> None:
+    key = f"calls März {uuid4().hex}"
+    assert [client.record(pd.DataFrame({"x": range(3), "y": True}), "y", key=key) for _ in range(2)] == [3, 0]
+    assert client.undo_import(key)["outcomes"] == 3

@@ -30,7 +30,7 @@ func (c *contacts) warnings(spec *learn.Spec) []string {
 	case (spec.Reward.Silence || c.silent > 0) && (2*c.impressions <= c.silent || takesNegatives && !takesImpressions):
 		return []string{"interactionFeatures do not count silence, so a customer who ignores an offer seems not to have met it, and scores too high if customers tire; " +
 			`unless you report every refusal, send an impression for each offer that you show, and give the model the input "impressions"`}
-	case takesImpressions && c.impressions == 0:
+	case takesImpressions && !takesNegatives && c.impressions == 0:
 		return []string{`the training has no impressions, so the input "impressions" says nothing: rankings, yeses and noes do not count in it; ` +
 			`send an impression for each offer that you show, or give the model the inputs "positives" and "negatives"`}
 	}

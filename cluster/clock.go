@@ -80,6 +80,12 @@ func (n *Node) ClockWrong() bool { return n.clock.outvoted.Load() }
 // Steady returns the present time as lifetimes are measured: see Entry.
 func (n *Node) Steady() int64 { return logtime.Moment{At: n.Now(), Steps: n.fsm.Time().Steps}.Steady() }
 
+// LogTime returns the time of the last entry that was applied, and the same as lifetimes are measured.
+func (n *Node) LogTime() (at, steady int64) {
+	m := n.fsm.Time()
+	return m.At, m.Steady()
+}
+
 // compareClocks asks the other voters for their time.
 func (n *Node) compareClocks(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, clockPatience)

@@ -6,6 +6,7 @@ package fsm
 import (
 	"fmt"
 	"io"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -45,7 +46,8 @@ type FSM struct {
 
 	roster     members.Roster
 	reached    atomic.Uint32 // see Level
-	at, steps  atomic.Int64  // see Time
+	momentMu   sync.Mutex
+	moment     logtime.Moment // see Time
 	pace       atomic.Int64
 	term       atomic.Uint64
 	index      uint64
@@ -66,7 +68,18 @@ func (f *FSM) Roster() *members.Roster { return &f.roster }
 func (f *FSM) Level() uint8 { return uint8(f.reached.Load()) }
 
 // Time returns the time of the last entry, and by how much it has stepped in sum.
-func (f *FSM) Time() logtime.Moment { return logtime.Moment{At: f.at.Load(), Steps: f.steps.Load()} }
+func (f *FSM) Time() logtime.Moment {
+	f.momentMu.Lock()
+	defer f.momentMu.Unlock()
+	return f.moment
+}
+
+// setTime sets both parts at once: a reader must not see a step in one of them alone.
+func (f *FSM) setTime(m logtime.Moment) {
+	f.momentMu.Lock()
+	defer f.momentMu.Unlock()
+	f.moment = m
+}
 
 // Pace returns the time of the log less the monotonic clock; 0: the log has no time yet.
 func (f *FSM) Pace() int64 { return f.pace.Load() }
@@ -167,8 +180,7 @@ func (f *FSM) passTime(e *logentry.Envelope) {
 	} else {
 		now = now.Next(e.At)
 	}
-	f.at.Store(now.At)
-	f.steps.Store(now.Steps)
+	f.setTime(now)
 	e.At, e.Steady = now.At, now.Steady()
 	if f.cfg.Monotonic == nil || e.At == 0 {
 		return
@@ -228,8 +240,9 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("capture at %d: %w", f.index, err)
 	}
+	now := f.Time()
 	return &capture{
-		Capture: c, state: datadir.State{At: f.at.Load(), Steps: f.steps.Load(), Level: f.Level(), Roster: f.roster.All()},
+		Capture: c, state: datadir.State{At: now.At, Steps: now.Steps, Level: f.Level(), Roster: f.roster.All()},
 		work: f.SinceSnapshot(), fsm: f,
 	}, nil
 }
@@ -266,8 +279,7 @@ func (f *FSM) restore(src *snapshot.Source) error {
 		return err
 	}
 	f.reached.Store(uint32(state.Level))
-	f.at.Store(state.At)
-	f.steps.Store(state.Steps)
+	f.setTime(logtime.Moment{At: state.At, Steps: state.Steps})
 	if f.cfg.Monotonic != nil && state.At != 0 {
 		f.pace.Store(state.At - f.cfg.Monotonic())
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -305,6 +306,64 @@ func TestLakeOfAnotherCluster(t *testing.T) {
 	other.record(mixed(5)...)
 	until(t, other.ctx, func() bool { return other.Stats().Lake.Failures > 0 })
 	n.wantLake(dir)
+}
+
+// Old days go, but not by a clock that is ahead.
+func TestLakeExpires(t *testing.T) {
+	t.Parallel()
+	var ahead atomic.Int64
+	dir := t.TempDir()
+	n := fresh(t, into(dir), func(c *Config) {
+		c.Lake.Days, c.Cluster.Clock = 30, func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+	})
+	state := func() *lake.State { return core.Part[*lake.Lake](n.Core).State() }
+	twoWritings := func() { // days expire between them
+		for range 2 {
+			written := state().Written
+			until(t, n.ctx, func() bool { return state().Written != written })
+		}
+	}
+	twoWritings()
+	all := mixed(80) // two complete files
+	for i := range 10 {
+		all[i].At = int64(now() - 40*24*oneHour)
+	}
+	n.record(all...)
+	twoWritings()
+	ahead.Store(int64(400 * 24 * time.Hour))
+	n = n.restart(t)
+	until(t, n.ctx, func() bool { at, steady := n.Node.LogTime(); return at-steady > int64(24*oneHour) })
+	twoWritings()
+	if ids, _ := inLake(t, dir, n.tenant); len(ids) != 70 {
+		t.Errorf("the lake has %d interactions, want the 70 of today", len(ids))
+	}
+}
+
+// An empty mount point takes any file, and has nothing to remove.
+func TestLakeThatIsUnmounted(t *testing.T) {
+	t.Parallel()
+	for _, before := range []int{5, 50} { // without a complete file, and with one
+		dir, volume := filepath.Join(t.TempDir(), "lake"), t.TempDir()
+		mount := func(target string) {
+			t.Helper()
+			if err := errors.Join(os.Symlink(target, dir+".new"), os.Rename(dir+".new", dir)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		mount(volume)
+		n := fresh(t, into(dir))
+		n.record(mixed(before)...)
+		n.wantLake(volume)
+		mount(t.TempDir())
+		n.record(mixed(90)...)
+		if _, err := n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"); err != nil {
+			t.Fatal(err)
+		}
+		until(t, n.ctx, func() bool { return n.Stats().Lake.Failing })
+		mount(volume)
+		n.wantLake(volume)
+		n.stop()
+	}
 }
 
 // Leaders come and go while outcomes come in.

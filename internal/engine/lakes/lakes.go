@@ -70,7 +70,8 @@ type Lakes struct {
 	decisions *decisionlog.Log
 
 	failures, rows atomic.Uint64
-	failing        atomic.Bool // the last writing of the history failed
+	failing        atomic.Bool  // the last writing of the history failed
+	found          atomic.Value // the id of the lake that this node has found at the location
 }
 
 // Stats are a node's figures since its start.
@@ -144,26 +145,23 @@ func (l *Lakes) writeMarker(ctx context.Context, id string) error {
 	return l.store.Put(ctx, markerName, strings.NewReader(string(text)), int64(len(text)))
 }
 
+var errUnmarked = errors.New("the leader has not written into --lake yet")
+
 // check is nil when the location has the cluster's lake.
 func (l *Lakes) check(ctx context.Context) error {
 	m, err := l.readMarker(ctx)
 	if err != nil {
 		return err
 	}
-	return l.belongs(m, l.state())
-}
-
-var errUnmarked = errors.New("the leader has not written into --lake yet")
-
-func (l *Lakes) belongs(m *marker, s *lake.State) error {
-	switch {
-	case m == nil && len(s.Positions) == 0: // new, and nothing is complete
+	switch s := l.state(); {
+	case m == nil && len(s.Positions) == 0 && l.found.Load() != s.ID: // new, and nothing is complete
 		return errUnmarked
 	case m == nil:
 		return fmt.Errorf("--lake is %s, which does not have the cluster's lake (%s) any more: is it mounted? To begin another lake, start the nodes with --lake %s first", l.config.Location, s.ID, Off)
 	case m.ID != s.ID:
 		return fmt.Errorf("--lake is %s, which has the lake %s of another cluster or from before: choose an empty place", l.config.Location, m.ID)
 	}
+	l.found.Store(m.ID)
 	return nil
 }
 

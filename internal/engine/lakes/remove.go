@@ -28,7 +28,7 @@ func (w *Writer) remove(ctx context.Context, now time.Time) error {
 	for {
 		if len(w.sweep.files) == 0 {
 			done := lake.Removed{TenantID: w.sweep.tenant, Through: w.sweep.through}
-			if err := do(ctx, w.Core, lake.KindMove, lake.Move{ID: w.state().ID, Removed: []lake.Removed{done}}); err != nil {
+			if err := w.move(ctx, lake.Move{Removed: []lake.Removed{done}}); err != nil {
 				return err
 			}
 			w.sweep = nil
@@ -37,7 +37,6 @@ func (w *Writer) remove(ctx context.Context, now time.Time) error {
 		f := &w.sweep.files[0]
 		removed, err := w.sweep.what.Apply(ctx, w.store, f)
 		if err != nil {
-			w.sweep = nil // the files may be others by now
 			return err
 		}
 		if removed > 0 {
@@ -54,7 +53,7 @@ func (w *Writer) remove(ctx context.Context, now time.Time) error {
 func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err error) {
 	all := w.state().Removals
 	if len(all) == 0 || decision.TimeOf(now.Add(-w.config.RemoveAfter)) < all[0].At {
-		return w.expire(ctx, now)
+		return false, w.expire(ctx)
 	}
 	s := &sweep{tenant: all[0].TenantID}
 	latest := decision.TimeOf(now.Add(-w.config.RemoveAfter / 6))
@@ -80,16 +79,35 @@ func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err erro
 }
 
 // expire deletes once a day what is older than the lake is to have it.
-func (w *Writer) expire(ctx context.Context, now time.Time) (again bool, err error) {
-	today := decision.DateOf(decision.TimeOf(now))
+func (w *Writer) expire(ctx context.Context) error {
+	today := w.dates.today(w.Node.LogTime())
 	if w.config.Days == 0 || w.expired == today {
-		return false, nil
+		return nil
 	}
+	before := today - decision.Date(w.config.Days)
 	for _, t := range sorted(w.Machine.Directory.Tenants()) {
-		if err := lakefile.Expire(ctx, w.store, t.ID, today-decision.Date(w.config.Days)); err != nil {
-			return false, err
+		if err := lakefile.Expire(ctx, w.store, t.ID, before); err != nil {
+			return err
 		}
 	}
 	w.expired = today
-	return false, nil
+	w.Log.Info().Stringer("before", before).Msg("the old days of the lake are deleted")
+	return nil
+}
+
+// timeToTrust is how long a leader waits before it deletes by a time that has stepped, in milliseconds.
+const timeToTrust = 3 * 24 * 60 * 60 * 1000
+
+// calendar gives the date by which files expire. A step of the log's time may be a standstill, or a clock
+// that is wrong. So the steps count only when a leader has seen no new one for timeToTrust.
+type calendar struct{ steps, since int64 }
+
+func (c *calendar) today(at, steady int64) decision.Date {
+	if c.since == 0 || at-steady != c.steps {
+		c.steps, c.since = at-steady, steady
+	}
+	if steady-c.since < timeToTrust {
+		at = min(at, steady)
+	}
+	return decision.DateOf(decision.Time(at))
 }

@@ -31,6 +31,7 @@ type Writer struct {
 	tenants map[uint32]*progress
 	sweep   *sweep
 	expired decision.Date // when old files were last looked for
+	dates   calendar
 }
 
 // progress is how far the files of a tenant's present range are.
@@ -81,6 +82,8 @@ func (w *Writer) Look(ctx context.Context, now time.Time) {
 	}
 	if err := w.work(ctx, now); err != nil && !errors.Is(err, errNotLeading) {
 		w.due, w.known = now.Add(min(w.config.Every, retryInterval)), false
+		w.sweep = nil // the files may be others by then
+		clear(w.tenants)
 		w.note(ctx, err, "the lake cannot be written; trying again")
 	}
 }
@@ -116,32 +119,36 @@ func do(ctx context.Context, on *core.Core, kind command.Kind, c any) error {
 	return err
 }
 
-// identify makes sure that the location has the cluster's lake. It marks an empty place for a new one.
-func (w *Writer) identify(ctx context.Context) error {
-	there, err := w.readMarker(ctx)
-	if err != nil {
+// move records what was done to the files, if the location still has the lake. An empty mount
+// point takes any file, and has nothing to remove.
+func (w *Writer) move(ctx context.Context, m lake.Move) error {
+	if err := w.check(ctx); err != nil {
 		return err
 	}
-	s := w.state()
-	if err = w.belongs(there, s); errors.Is(err, errUnmarked) {
-		err = w.writeMarker(ctx, s.ID)
+	m.ID = w.state().ID
+	return do(ctx, w.Core, lake.KindMove, m)
+}
+
+// identify makes sure that the location has the cluster's lake. It marks an empty place for a new one.
+func (w *Writer) identify(ctx context.Context) error {
+	err := w.check(ctx)
+	if errors.Is(err, errUnmarked) {
+		err = w.writeMarker(ctx, w.state().ID)
 	}
-	if err != nil {
+	if err != nil || w.known {
 		return err
 	}
 	// An earlier command whose answer got lost is applied by now, or never will be: a file must
 	// not grow after its end was agreed on.
-	return do(ctx, w.Core, lake.KindMove, lake.Move{ID: s.ID})
+	return w.move(ctx, lake.Move{})
 }
 
 // write writes what was recorded since the last time.
 func (w *Writer) write(ctx context.Context, now time.Time) error {
-	if !w.known {
-		if err := w.identify(ctx); err != nil {
-			return err
-		}
-		w.known = true
+	if err := w.identify(ctx); err != nil {
+		return err
 	}
+	w.known = true
 	upTo := w.Machine.History.Applied()
 	tenants := w.Machine.Directory.Tenants()
 	written := decision.TimeOf(now)
@@ -157,7 +164,7 @@ func (w *Writer) write(ctx context.Context, now time.Time) error {
 			return err
 		}
 	}
-	return do(ctx, w.Core, lake.KindMove, lake.Move{ID: w.state().ID, Written: written})
+	return w.move(ctx, lake.Move{Written: written})
 }
 
 func sorted(tenants map[string]catalogue.Tenant) []catalogue.Tenant {
@@ -251,7 +258,7 @@ func (w *Writer) progress(ctx context.Context, t *catalogue.Tenant, after uint64
 
 // complete moves the tenant's position.
 func (w *Writer) complete(ctx context.Context, t *catalogue.Tenant, from, through uint64) error {
-	return do(ctx, w.Core, lake.KindMove, lake.Move{ID: w.state().ID, Completed: []lake.Completed{{Tenant: t.Ordinal, TenantID: t.ID, From: from, Through: through}}})
+	return w.move(ctx, lake.Move{Completed: []lake.Completed{{Tenant: t.Ordinal, TenantID: t.ID, From: from, Through: through}}})
 }
 
 var errFound = errors.New("found")

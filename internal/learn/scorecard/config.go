@@ -59,7 +59,7 @@ func compile(config json.RawMessage, problems *decision.Problems) *Scorecard {
 		problems.Addf("config", "must have at most %d rules and bins, got %d", maxRules, n)
 	}
 	for name, rules := range c.byField {
-		card.fields = append(card.fields, fieldRules{name, rules})
+		card.fields = append(card.fields, newFieldRules(name, rules))
 	}
 	slices.SortFunc(card.fields, func(a, b fieldRules) int { return cmp.Compare(a.name, b.name) })
 	return card

@@ -1,7 +1,7 @@
 package scorecard
 
 import (
-	"slices"
+	"sort"
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -33,6 +33,7 @@ type rule struct {
 	op        operator
 	low, high float64   // limits of the ordering operators and of bins
 	values    []operand // of eq, neq, in and not_in
+	textual   bool      // whether one of the values is textual
 	text      string    // of contains and starts_with
 	points    float64
 	index     int // its place among the explanations
@@ -48,40 +49,19 @@ type operand struct {
 	text             string
 }
 
-// comparison is the outcome of comparing a value with an operand.
-type comparison uint8
-
-const (
-	missing comparison = iota // the value cannot be read as the operand's type
-	different
-	equal
-)
-
-func (o *operand) compare(f *decision.Field) comparison {
-	var same bool
-	if v, ok := f.Numeric(); ok && o.numeric {
-		same = v == o.num
-	} else if o.textual {
-		same = f.Kind != decision.EmptySet && equalsText(f, o.text)
-	} else {
-		return missing
-	}
-	if same {
-		return equal
-	}
-	return different
-}
-
 // matches reports whether the rule applies to the values of its field: one, or
-// the members of a set.
-func (r *rule) matches(values []decision.Field) bool {
+// the members of a set. equal says that one of them equals an operand. An empty
+// set differs from every text.
+func (r *rule) matches(values []decision.Field, equal bool) bool {
 	switch r.op {
 	case opEq, opIn:
-		return r.equality(values) == equal
+		return equal
 	case opNeq, opNotIn:
-		return r.equality(values) == different
+		return !equal && r.reads(&values[0])
 	case opContains, opStartsWith:
-		return slices.ContainsFunc(values, r.matchesText)
+		// Members ascend. If any is the text or starts with it, the first that is not below it does.
+		i := sort.Search(len(values)-1, func(i int) bool { return values[i].Text >= r.text })
+		return r.matchesText(&values[i])
 	}
 	v, ok := values[0].Numeric()
 	if !ok {
@@ -102,37 +82,13 @@ func (r *rule) matches(values []decision.Field) bool {
 
 // reads reports whether a value has a type that the rule can compare.
 func (r *rule) reads(v *decision.Field) bool {
-	switch r.op {
-	case opEq, opIn, opNeq, opNotIn:
-		return slices.ContainsFunc(r.values, func(o operand) bool { return o.compare(v) != missing })
-	case opContains, opStartsWith:
-		return true
-	}
-	_, ok := v.Numeric()
-	return ok
-}
-
-// equality compares a field with every operand: equal when one of its values
-// equals one of them, different when it does not although some comparison was
-// possible. A set is compared member by member; an empty one differs from
-// every text.
-func (r *rule) equality(values []decision.Field) comparison {
-	result := missing
-	for i := range r.values {
-		for k := range values {
-			c := r.values[i].compare(&values[k])
-			if c == equal {
-				return equal
-			}
-			result = max(result, c)
-		}
-	}
-	return result
+	_, numeric := v.Numeric()
+	return numeric || r.textual || r.op == opContains || r.op == opStartsWith
 }
 
 // matchesText is contains and starts_with for one value. A set contains the text
 // when it is a member, not when it is part of one.
-func (r *rule) matchesText(f decision.Field) bool {
+func (r *rule) matchesText(f *decision.Field) bool {
 	switch {
 	case f.Kind == decision.EmptySet:
 		return false
@@ -151,12 +107,4 @@ func (r *rule) testText(text string) bool {
 		return strings.Contains(text, r.text)
 	}
 	return strings.HasPrefix(text, r.text)
-}
-
-func equalsText(f *decision.Field, text string) bool {
-	if f.Kind != decision.Number {
-		return f.Category() == text
-	}
-	var buf [32]byte
-	return string(f.AppendCategory(buf[:0])) == text
 }

@@ -6,9 +6,9 @@
 //	linear  = (raw − min)/(max − min)
 //
 // Nothing is learned: training only evaluates the card on the labelled rows. A
-// score costs one walk over the row and the card's fields plus one comparison
-// for each rule, and is exact to the rounding of the sum of the points, which are
-// added field by field in the order of the names.
+// score costs one walk over the row and the card's fields plus one lookup for
+// each value and one comparison for each rule. It is exact to the rounding of the
+// sum of the points, which are added field by field in the order of the names.
 package scorecard
 
 import (
@@ -35,12 +35,6 @@ type Scorecard struct {
 	linear          bool
 	fields          []fieldRules // ascending names
 	names           []string     // of the rules, for explanations
-}
-
-// fieldRules are the rules about one field.
-type fieldRules struct {
-	name  string
-	rules []rule
 }
 
 // New makes a scorecard from its configuration. A scorecard has no state: one
@@ -129,9 +123,13 @@ func (s *Scorecard) Score(req *learn.Request, res *learn.Result) {
 		for j < len(row) && row[j].Name == field.name {
 			j++
 		}
+		var equal ruleSet
+		if len(field.texts)+len(field.numbers) > 0 {
+			field.find(row[i:j], &equal)
+		}
 		for r := range field.rules {
 			rule := &field.rules[r]
-			if !rule.matches(row[i:j]) {
+			if !rule.matches(row[i:j], equal.has(r)) {
 				continue
 			}
 			raw += rule.points

@@ -1,0 +1,45 @@
+package scorecard
+
+import (
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/learn"
+)
+
+// If each value were compared with each member, these scores would take a minute.
+func TestLongListsAndLargeSets(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	texts := func(n int) (all []string) {
+		for range n {
+			all = append(all, strconv.Itoa(rng.IntN(500_000)))
+		}
+		return all
+	}
+	var rules []any
+	for i := range 80 {
+		var value any = texts(1)[0][:3]
+		if i%4 < 2 {
+			value = texts(maxValues / 2)
+		}
+		rules = append(rules, map[string]any{"field": "a", "operator": operators[int(opIn)+i%4], "value": value, "points": points(rng)})
+	}
+	members := slices.Compact(slices.Sorted(slices.Values(append(texts(489), rules[2].(map[string]any)["value"].(string)))))
+	config, err := json.Marshal(map[string]any{"baseScore": 0, "minScore": -1e4, "maxScore": 1e4, "rules": rules})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var slow reference
+	if err := json.Unmarshal(config, &slow); err != nil {
+		t.Fatal(err)
+	}
+	_, want, _ := slow.score(map[string]any{"a": members})
+	view, req := newCard(t, string(config)).Publish(), learn.Request{Row: set("a", members...)}
+	var got learn.Result
+	if allocs := testing.AllocsPerRun(1000, func() { view.Score(&req, &got) }); allocs != 0 || got.Raw != want {
+		t.Errorf("got %v points with %v allocations, want %v with none", got.Raw, allocs, want)
+	}
+}

@@ -60,7 +60,7 @@ func OpenAll(r io.ReaderAt, size int64) (*parquet.File, error) {
 func checkColumns(r io.ReaderAt, file *parquet.File, c *parquet.Column) error {
 	if c.Leaf() {
 		for _, group := range file.Metadata().RowGroups {
-			if err := Pages(r, c, &group.Columns[c.Index()].MetaData, maxOwnPage); err != nil {
+			if _, err := Pages(r, c, &group.Columns[c.Index()].MetaData, maxOwnPage); err != nil {
 				return err
 			}
 		}

@@ -29,47 +29,56 @@ var errPageSize = errors.New("a page is not as large as it says")
 // Pages reads the pages of a column in a row group and refuses what would take
 // more memory than maxPage. The library takes memory for what a page says of itself,
 // and for whatever it expands to: 390 KB can be 380 MB. So each is expanded once here,
-// within that bound.
-func Pages(file io.ReaderAt, column *parquet.Column, m *format.ColumnMetaData, maxPage int64) error {
+// within that bound. It returns about how many bytes a reader of the column holds at a
+// time: the dictionary and the largest page of data, decoded.
+func Pages(file io.ReaderAt, column *parquet.Column, m *format.ColumnMetaData, maxPage int64) (held int64, _ error) {
 	if c := column.Compression(); c == nil || c.CompressionCodec() != m.Codec { // the library uses the first for all
-		return errors.New("the row groups have different codecs")
+		return 0, errors.New("the row groups have different codecs")
 	}
 	start := m.DataPageOffset
 	if d := m.DictionaryPageOffset; d != 0 {
 		start = d
 	}
 	chunk := io.NewSectionReader(file, start, m.TotalCompressedSize)
+	var dictionary, data int64
 	for at := int64(0); at < chunk.Size(); {
 		h, n, err := readHeader(chunk, at)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		size, packed := int64(h.UncompressedPageSize), int64(h.CompressedPageSize)
 		if size < 0 || packed < 0 || packed > min(m.TotalCompressedSize, 2*maxPage) {
-			return errPageSize
+			return 0, errPageSize
 		}
 		values := max(h.DataPageHeader.V.NumValues, h.DataPageHeaderV2.V.NumValues, h.DictionaryPageHeader.V.NumValues)
 		if t := column.Type(); t.Kind() == parquet.FixedLenByteArray {
 			size = max(size, int64(values)*int64(t.Length()))
 		}
 		if size > maxPage || values > maxValues {
-			return fmt.Errorf("%w: has a page of %d bytes and %d values, want at most %d and %d; write smaller pages", ErrLimit, size, values, maxPage, maxValues)
+			return 0, fmt.Errorf("%w: has a page of %d bytes and %d values, want at most %d and %d; write smaller pages", ErrLimit, size, values, maxPage, maxValues)
 		}
-		if err := checkPage(column, m.Codec, &h, io.NewSectionReader(chunk, at+n, packed), maxPage); err != nil {
-			return err
+		decoded, err := checkPage(column, m.Codec, &h, io.NewSectionReader(chunk, at+n, packed), maxPage)
+		if err != nil {
+			return 0, err
+		}
+		if h.Type == format.DictionaryPage {
+			dictionary = max(dictionary, size+decoded)
+		} else {
+			data = max(data, size+decoded)
 		}
 		at += n + packed
 	}
-	return nil
+	return dictionary + data, nil
 }
 
-func checkPage(column *parquet.Column, codec format.CompressionCodec, h *format.PageHeader, body io.Reader, maxPage int64) error {
+// checkPage returns how many bytes the levels and values of a page take besides the page itself.
+func checkPage(column *parquet.Column, codec format.CompressionCodec, h *format.PageHeader, body io.Reader, maxPage int64) (decoded int64, _ error) {
 	packed, err := io.ReadAll(body)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if len(packed) < int(h.CompressedPageSize) {
-		return errPageSize
+		return 0, errPageSize
 	}
 	w, size := walker{rest: packed}, int64(h.UncompressedPageSize)
 	v1, v2 := &h.DataPageHeader.V, &h.DataPageHeaderV2.V
@@ -77,7 +86,7 @@ func checkPage(column *parquet.Column, codec format.CompressionCodec, h *format.
 		w.runs(uint64(v2.RepetitionLevelsByteLength), column.MaxRepetitionLevel())
 		w.runs(uint64(v2.DefinitionLevelsByteLength), column.MaxDefinitionLevel())
 		if w.failed || v2.NumNulls < 0 {
-			return errClaim
+			return 0, errClaim
 		}
 		size -= int64(len(packed) - len(w.rest))
 		if v2.IsCompressed.Valid && !v2.IsCompressed.V {
@@ -85,7 +94,7 @@ func checkPage(column *parquet.Column, codec format.CompressionCodec, h *format.
 		}
 	}
 	if w.rest, err = expand(codec, w.rest, size); err != nil {
-		return err
+		return 0, err
 	}
 	switch h.Type {
 	case format.DataPage:
@@ -100,12 +109,12 @@ func checkPage(column *parquet.Column, codec format.CompressionCodec, h *format.
 		}
 	}
 	if w.expands {
-		return fmt.Errorf("%w: has a page whose strings expand to more than %d bytes; write smaller pages", ErrLimit, maxPage)
+		return 0, fmt.Errorf("%w: has a page whose strings expand to more than %d bytes; write smaller pages", ErrLimit, maxPage)
 	}
 	if w.failed {
-		return errClaim
+		return 0, errClaim
 	}
-	return nil
+	return w.decoded, nil
 }
 
 // expand expands a page and fails when that does not have size bytes.

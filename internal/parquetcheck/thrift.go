@@ -42,6 +42,7 @@ func structSize(b []byte) (int, error) {
 type walker struct {
 	rest    []byte
 	structs uint64
+	decoded int64 // bytes that the runs and differences so far expand to
 	failed  bool
 	expands bool // it failed because the values take too much memory
 }

@@ -23,7 +23,7 @@ func (w *walker) values(column *parquet.Column, e format.Encoding, maxPage int64
 	case format.Plain, format.ByteStreamSplit:
 	case plainDictionary, format.RLEDictionary:
 		width := min(w.take(1)[0], 32)
-		w.runs(uint64(len(w.rest)), 1<<width-1)
+		w.decoded += 3 * w.runs(uint64(len(w.rest)), 1<<width-1) // an index has four bytes
 	case format.RLE:
 		if w.levels(e, 1); column.Type().Kind() != parquet.Boolean {
 			w.fail()
@@ -51,10 +51,12 @@ func (w *walker) levels(e format.Encoding, greatest int) {
 	w.runs(uint64(binary.LittleEndian.Uint32(length)), greatest)
 }
 
-// runs checks so many bytes with runs of numbers: repeated ones, or groups of eight.
-func (w *walker) runs(length uint64, greatest int) {
+// runs checks so many bytes with runs of numbers: repeated ones, or groups of eight. It returns
+// how many there are, and counts a byte for each.
+func (w *walker) runs(length uint64, greatest int) int64 {
 	r, width := walker{rest: w.take(length)}, uint64(bits.Len(uint(greatest)))
-	for total := uint64(0); len(r.rest) > 0; {
+	var total uint64
+	for len(r.rest) > 0 {
 		head := r.number()
 		n, size := min(head>>1, maxValues+1), (width+7)/8
 		if head&1 == 1 || n == 0 {
@@ -62,10 +64,12 @@ func (w *walker) runs(length uint64, greatest int) {
 		}
 		if total += n; total > maxValues {
 			w.fail()
-			return
+			return 0
 		}
 		r.take(size) // the library finds what is missing
 	}
+	w.decoded += int64(total)
+	return int64(total)
 }
 
 // deltas checks numbers that are stored as differences, in blocks of several parts.
@@ -74,6 +78,7 @@ func (w *walker) deltas() {
 	if n > maxValues || block > maxValues || parts == 0 || block < parts {
 		w.fail()
 	}
+	w.decoded += 8 * int64(n)
 	for done := uint64(1); done < n && !w.failed; {
 		w.number() // the least difference
 		for _, width := range w.take(parts) {
@@ -94,6 +99,7 @@ func (w *walker) prefixes(most int64) {
 	lengths, err := parquet.DeltaBinaryPacked.DecodeInt32(nil, from)
 	for _, n := range lengths {
 		most -= int64(uint32(n))
+		w.decoded += int64(uint32(n))
 	}
 	if err != nil || most < 0 {
 		w.expands = err == nil

@@ -3,6 +3,8 @@
 package warehouses
 
 import (
+	"cmp"
+
 	"github.com/praetor-engine/praetor/internal/endpoint"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 )
@@ -15,5 +17,6 @@ type Warehouses struct {
 
 // New returns the warehouses that a node reads, by the rules of the dialer.
 func New(on *core.Core, config Config, dialer *endpoint.Dialer) *Warehouses {
-	return &Warehouses{Core: on, sources: &sources{config: config, dialer: dialer, credentials: on.Credentials, testing: make(chan struct{}, 1)}}
+	pageBytes := cmp.Or(int64(on.Memory.Limit/8), 1<<30)
+	return &Warehouses{Core: on, sources: &sources{config: config, pageBytes: pageBytes, dialer: dialer, credentials: on.Credentials, testing: make(chan struct{}, 1)}}
 }

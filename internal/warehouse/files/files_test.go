@@ -226,7 +226,7 @@ func TestParquetBomb(t *testing.T) {
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}
-		table, err := newParquet(bytes.NewReader(b.Bytes()), int64(b.Len()), "r")
+		table, err := newParquet(bytes.NewReader(b.Bytes()), int64(b.Len()), "r", 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -242,6 +242,44 @@ func TestParquetBomb(t *testing.T) {
 		}
 		if took := after.TotalAlloc - before.TotalAlloc; took > maxPage/4 {
 			t.Errorf("%s: %d bytes took %d bytes of memory", codec, b.Len(), took)
+		}
+	}
+}
+
+// Pages that are each within their bound must also fit together, as they are when decoded.
+func TestParquetColumnsAreBoundedTogether(t *testing.T) {
+	type dictionaries struct {
+		A string `parquet:"a,dict"`
+		B string `parquet:"b,dict"`
+	}
+	type runs struct {
+		A int32 `parquet:"a,dict"`
+		B int32 `parquet:"b,dict"`
+	}
+	type differences struct {
+		A int64 `parquet:"a,delta"`
+		B int64 `parquet:"b,delta"`
+	}
+	const size = 80_000 // of each column
+	long := strings.Repeat("x", size)
+	for name, file := range map[string]string{
+		"dictionaries": parquetOf(t, dictionaries{long, long}),
+		"runs":         parquetOf(t, make([]runs, size/4)...),
+		"differences":  parquetOf(t, make([]differences, size/8)...),
+	} {
+		for _, both := range []bool{false, true} {
+			table, err := newParquet(strings.NewReader(file), int64(len(file)), "r", 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			table.(*parquetTable).most = size * 3 / 2
+			if err := table.project([]bool{true, both}); err != nil {
+				t.Fatal(err)
+			}
+			_, err = table.next(make([]warehouse.Cell, 2))
+			if (err != nil) != both || both && !strings.Contains(err.Error(), "together, want at most") {
+				t.Errorf("%s, both columns %t: got %v, want only both refused", name, both, err)
+			}
 		}
 	}
 }

@@ -19,6 +19,7 @@ type parquetTable struct {
 	source io.ReaderAt
 	file   *parquet.File
 	what   string
+	most   int64 // bytes that the pages of all columns may take at a time
 	names  []string
 	leaves []*parquet.Column // nil: a group or a list
 	read   []*column         // the wanted ones
@@ -42,12 +43,12 @@ type column struct {
 	text    []byte
 }
 
-func newParquet(r io.ReaderAt, size int64, what string) (table, error) {
+func newParquet(r io.ReaderAt, size int64, what string, most int64) (table, error) {
 	f, err := parquetcheck.Open(r, size, parquet.ReadBufferSize(64<<10))
 	if err != nil {
 		return nil, damaged(what, err)
 	}
-	t := &parquetTable{source: r, file: f, what: what, groups: f.RowGroups()}
+	t := &parquetTable{source: r, file: f, what: what, most: max(most, leastPages), groups: f.RowGroups()}
 	for _, c := range f.Root().Columns() {
 		t.names = append(t.names, c.Name())
 		if !c.Leaf() || c.MaxRepetitionLevel() > 0 {
@@ -68,13 +69,23 @@ func damaged(what string, err error) error {
 // maxPage bounds a page, uncompressed. Writers make pages of about a megabyte.
 const maxPage = 64 << 20
 
-func (t *parquetTable) checkPages(c *column, group int) error {
-	name, m := c.name, &t.file.Metadata().RowGroups[group].Columns[c.leaf].MetaData
-	switch err := parquetcheck.Pages(t.source, t.leaves[c.cell], m, maxPage); {
-	case errors.Is(err, parquetcheck.ErrLimit):
-		return warehouse.Fault(warehouse.ReasonLimit, nil, "%s, column %.80q: %v", t.what, name, err)
-	case err != nil:
-		return damaged(t.what, fmt.Errorf("column %.80q: %w", name, err))
+// leastPages is what the pages of all columns may take on any node: a dictionary and a page of the largest size.
+const leastPages = 2 * maxPage
+
+// checkPages refuses a row group with too large a page, or whose wanted columns take too much together.
+func (t *parquetTable) checkPages(group int) error {
+	var sum int64
+	for _, c := range t.read {
+		held, err := parquetcheck.Pages(t.source, t.leaves[c.cell], &t.file.Metadata().RowGroups[group].Columns[c.leaf].MetaData, maxPage)
+		switch sum += held; {
+		case errors.Is(err, parquetcheck.ErrLimit):
+			return warehouse.Fault(warehouse.ReasonLimit, nil, "%s, column %.80q: %v", t.what, c.name, err)
+		case err != nil:
+			return damaged(t.what, fmt.Errorf("column %.80q: %w", c.name, err))
+		case sum > t.most:
+			return warehouse.Fault(warehouse.ReasonLimit, nil, "%s: a page and the dictionary of each column up to %.80q take %d bytes of memory together, want at most %d; write smaller pages or row groups",
+				t.what, c.name, sum, t.most)
+		}
 	}
 	return nil
 }
@@ -156,14 +167,14 @@ func (t *parquetTable) next(cells []warehouse.Cell) (bool, error) {
 
 // open starts a row group.
 func (t *parquetTable) open(group int) error {
+	t.close()
+	if err := t.checkPages(group); err != nil {
+		return err
+	}
 	g := t.groups[group]
 	t.left = g.NumRows()
 	chunks := g.ColumnChunks()
 	for _, c := range t.read {
-		c.close()
-		if err := t.checkPages(c, group); err != nil {
-			return err
-		}
 		c.pages = chunks[c.leaf].Pages()
 	}
 	return nil

@@ -92,6 +92,8 @@ type Options struct {
 	FormerDeletedAt decision.Time
 	// SortBytes bounds the memory of sorting one file; 0 is DefaultSortBytes.
 	SortBytes int
+	// PageBytes bounds the memory of the pages of a Parquet file that are read at a time. It is at least 128 MiB.
+	PageBytes int64
 }
 
 // DefaultSortBytes bounds the memory of sorting one file.
@@ -183,7 +185,7 @@ func (s *Source) open(f *File, use func(table) error) (err error) {
 			err = warehouse.Fault(warehouse.ReasonData, fmt.Errorf("panic: %v", p), "%s is damaged", what(f))
 		}
 	}()
-	t, err := newTable(file, size, f)
+	t, err := s.newTable(file, size, f)
 	if err != nil {
 		return err
 	}
@@ -247,9 +249,9 @@ func unreadable(f *File, err error) error {
 	return warehouse.Fault(warehouse.ReasonSetup, err, msg, what(f))
 }
 
-func newTable(file *os.File, size int64, f *File) (table, error) {
+func (s *Source) newTable(file *os.File, size int64, f *File) (table, error) {
 	if f.format() == Parquet {
-		return newParquet(file, size, what(f))
+		return newParquet(file, size, what(f), s.options.PageBytes)
 	}
 	return newCSV(file, what(f))
 }

@@ -70,6 +70,7 @@ type Published struct {
 	Fault *Fault
 	// Evidence is what the outcomes say of the model's offers; nil while faulted.
 	Evidence *evidence.View
+	blends   bool
 }
 
 // Model is the handle of a model's actor. Its methods may be called from any
@@ -130,6 +131,18 @@ func (m *Model) Crosses() (traits, columns, pairs int) {
 		}
 	}
 	return 0, 0, 0
+}
+
+// ScoreCost reports whether the model scores each outcome, and then its learn.CostView's Cost.
+func (m *Model) ScoreCost(values, text int) (steps int64, scores bool) {
+	p := m.Published()
+	if p == nil || !p.blends {
+		return 0, false
+	}
+	if v, ok := p.View.(learn.CostView); ok {
+		steps = v.Cost(values, text)
+	}
+	return steps, true
 }
 
 // Send sends a write: an Observe, Install, Configure, Reset, UndoImport or Adapt.

@@ -1796,7 +1796,7 @@ paths:
       description: |
         The answer comes when a quorum has the outcome on disk. The same idempotency key again returns the first answer with 200 and `duplicate`; with other content it is 409.
         An outcome that names the `decisionId` of a `score-offer-set` needs nothing else. A decision that no node remembers is 404 with the reason `decision_unknown` unless the outcome brings its `customerId`. Where decisions of several families have the id and fit the outcome, the one that the same key asked for is taken. Otherwise it is 409 with the reason `decision_ambiguous`: send `modelId`. The first outcome that labels a decision is its label; later ones are recorded and not learned, also those for another offer. So report a closed offer with a neutral outcome if the customer may still accept another.
-        An outcome with too many attributes for the models that learn from it is 413 with the reason `outcome_too_wide`.
+        An outcome with too many attributes for the models that learn from it, or score it for `blend`, is 413 with the reason `outcome_too_wide`.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -1847,7 +1847,7 @@ paths:
       description: |
         The answer comes when a quorum has the outcome on disk. The same idempotency key again returns the first answer with 200 and `duplicate`; with other content it is 409.
         An outcome that names the `decisionId` of a `score-offer-set` needs nothing else. A decision that no node remembers is 404 with the reason `decision_unknown` unless the outcome brings its `customerId`. Where decisions of several families have the id and fit the outcome, the one that the same key asked for is taken. Otherwise it is 409 with the reason `decision_ambiguous`: send `modelId`. The first outcome that labels a decision is its label; later ones are recorded and not learned, also those for another offer. So report a closed offer with a neutral outcome if the customer may still accept another.
-        An outcome with too many attributes for the models that learn from it is 413 with the reason `outcome_too_wide`.
+        An outcome with too many attributes for the models that learn from it, or score it for `blend`, is 413 with the reason `outcome_too_wide`.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}

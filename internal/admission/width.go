@@ -7,7 +7,7 @@ import (
 )
 
 // What wide outcomes cost is estimated in weights that models change or add. A weight of a
-// contextual bandit is the unit.
+// contextual bandit is the unit. A step of a score takes as long, but no memory.
 const (
 	// WeightBytes is about the memory of a weight.
 	WeightBytes = 40
@@ -27,7 +27,11 @@ type Width struct {
 	traits  int // values of the offer's
 	columns int // that a contextual bandit may come to have for the customer's
 	pair    int // the product of the sizes of its two largest sets
+	text    int // bytes of its longest text
 }
+
+// Row returns how many values the outcome has, and the bytes of its longest text. Members of sets are no texts.
+func (w Width) Row() (values, text int) { return w.fields, w.text }
 
 // Weights returns what an outcome costs a model that has so many attributes of offers, columns
 // and crossed pairs of fields. Only a contextual bandit has columns. It works on all that it has,
@@ -61,6 +65,9 @@ func (m *Meter) Add(o *decision.Outcome) {
 				n++
 			}
 			row, largest, second = row[n:], max(largest, n), max(second, min(largest, n))
+			if f.Kind == decision.Text {
+				m.text = max(m.text, len(f.Text))
+			}
 			switch {
 			case r == 0:
 				m.offerNames += m.offer.add(f)
@@ -93,8 +100,9 @@ func (s *names) add(f *decision.Field) int {
 
 // ErrTooWide refuses an outcome that costs more than MaxWeights.
 func ErrTooWide(weights int64) error {
-	e := decision.Errorf(decision.KindTooLarge, "the models that learn from this outcome would work on about %d weights, and %d is the most; "+
-		"send fewer attributes, send modelId so that only its family learns, or reset contextual bandits that learned too many attributes", weights, MaxWeights)
+	e := decision.Errorf(decision.KindTooLarge, "the models that learn from this outcome or score it would work on about %d weights, and %d is the most; "+
+		"send fewer attributes, send modelId so that only its family learns, reset contextual bandits that learned too many attributes, "+
+		"or use learningConfig.adaptive blend in fewer large models", weights, MaxWeights)
 	e.Reason = "outcome_too_wide"
 	return e
 }

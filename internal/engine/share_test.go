@@ -1,10 +1,13 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/admission"
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/machine"
 )
@@ -90,4 +93,52 @@ func TestWideOutcomesGoInSmallPortions(t *testing.T) {
 			t.Errorf("%+v: got the entries %v, %v", c, entries, err)
 		}
 	}
+}
+
+// With blend, a model that does not learn scores each outcome while the log is applied.
+func TestScoresOfBlendCountInPortions(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else sets the margin
+	const rule = `{"field":"a","operator":"contains","value":"x","points":1}`
+	config := `{"rules":[` + strings.Repeat(rule+",", 499) + rule + `]}`
+	card := func(key, family, adaptive string) string {
+		return n.model(key, decision.Scorecard, "family", `"`+family+`"`, "config", config, "learningConfig", `{"adaptive":"`+adaptive+`"}`).ID
+	}
+	send := func(model string, count, length int) (entries int, err error) {
+		t.Helper()
+		all := make([]machine.OutcomeInput, count)
+		for i := range all {
+			row := decision.Row{{Name: "a", Kind: decision.Text, Text: strings.Repeat("y", length)}}
+			all[i].Outcome = decision.Outcome{CustomerID: "c", OfferID: "o", Type: "accept", ModelID: model, Attributes: row}
+		}
+		results, _, err := n.Outcomes.Respond(n.ctx, n.w(), now(), all, nil)
+		indexes := map[uint64]bool{}
+		for _, r := range results {
+			indexes[r.ID.Index], err = true, cmp.Or(err, r.Err)
+		}
+		return len(indexes), err
+	}
+	expect := func(what, model string, count, length, want int) {
+		t.Helper()
+		if got, err := send(model, count, length); got != want || err != nil {
+			t.Errorf("%s: got %d entries, %v, want %d", what, got, err, want)
+		}
+	}
+	first, other := card("first", "f", "blend"), card("other", "g", "ladder")
+	expect("short texts", first, 400, 10, 1)
+	expect("long texts", first, 20, 4000, 3)
+	expect("a family without blend", other, 20, 4000, 1)
+	n.Memory.Margin.Store(1 << 20)
+	expect("scores need no memory", first, 20, 4000, 3)
+
+	for i := range 8 {
+		card(fmt.Sprint("m", i), "f", "blend")
+	}
+	if _, err := send(first, 1, 4000); decision.KindOf(err) != decision.KindTooLarge {
+		t.Errorf("nine scorecards: got %v, want it too large", err)
+	}
+	if _, _, err := n.Registry.UpdateModel(n.ctx, n.w(), first, with(t, catalogue.ModelFields{}, "learningConfig", `{"adaptive":"off"}`)); err != nil {
+		t.Fatal(err)
+	}
+	expect("eight scorecards", first, 2, 4000, 2)
 }

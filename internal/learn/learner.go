@@ -49,6 +49,13 @@ type View interface {
 	Score(req *Request, res *Result)
 }
 
+// CostView is a view whose scores take longer as the model grows, and not only as the row does.
+type CostView interface {
+	// Cost estimates the most that a score without explanations takes, in steps of a few
+	// nanoseconds. The row has so many values, and its longest text so many bytes. It is cheap.
+	Cost(values, text int) int64
+}
+
 // ArmLister is a view that knows offers one by one.
 type ArmLister interface {
 	// Arms returns the known offers' ids in ascending order; not to be changed by

@@ -76,8 +76,8 @@ func (mr *Model) set(rec *catalogue.ModelRecord, spec *learn.Spec, counts *evide
 	mr.replace(rec)
 	mr.directory.silent.Count(mr.TenantID, spec, 1) // first, so that a family that stays is never missing
 	mr.directory.silent.Count(mr.TenantID, mr.spec, -1)
-	mr.directory.Readers.Count(mr.TenantID, mr.ID, mr.spec, -1)
-	mr.directory.Readers.Count(mr.TenantID, mr.ID, spec, 1)
+	mr.directory.Readers.Remove(mr.TenantID, mr.ID, mr.spec)
+	mr.directory.Readers.Add(mr.TenantID, mr.ID, spec, counts)
 	mr.spec = spec
 	_, known := types.Of(spec.Type)
 	mr.learns = known && counts.Counts()

@@ -95,7 +95,7 @@ func (m *Machine) retire(ctx *entryContext, t *tenantRuntime, id string) {
 	m.Directory.Models().remove(id)
 	m.Directory.changes.Add(1)
 	m.Directory.silent.Count(t.ID, mr.spec, -1)
-	m.Directory.Readers.Count(t.ID, mr.ID, mr.spec, -1)
+	m.Directory.Readers.Remove(t.ID, mr.ID, mr.spec)
 	for _, s := range m.Monitor.Drop(t.ID, id, ctx.at) {
 		ctx.alerts = append(ctx.alerts, closedAlert(s))
 	}

@@ -153,7 +153,7 @@ func (m *Machine) stopActors() {
 	pending := actors.NewPending()
 	for _, t := range m.tenants {
 		for _, mr := range t.models {
-			m.Directory.Readers.Count(t.ID, mr.ID, mr.spec, -1)
+			m.Directory.Readers.Remove(t.ID, mr.ID, mr.spec)
 			mr.Actor.Stop(pending)
 		}
 	}

@@ -5,21 +5,32 @@ import (
 	"sync"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/evidence"
 	"github.com/praetor-engine/praetor/internal/learn"
 )
 
-// Readers lists the models that learn from the attributes of each outcome as it comes. It is safe
-// from any goroutine.
+// Readers lists the models that learn from the attributes of each outcome as it comes, or score
+// them for blend. It is safe from any goroutine.
 type Readers struct {
 	mu      sync.RWMutex
 	tenants map[string]map[string][]string // ids by family; "" has those that learn from several
 }
 
-// Count adds a model with its spec, which may be nil, or removes it when n is negative.
-func (r *Readers) Count(tenant, id string, spec *learn.Spec, n int) {
-	if spec == nil || !reads(spec) {
-		return
+// Add adds a model, if it is a reader.
+func (r *Readers) Add(tenant, id string, spec *learn.Spec, counts *evidence.Config) {
+	if reads(spec) || blends(counts) {
+		r.list(tenant, id, spec, true)
 	}
+}
+
+// Remove removes a model. spec is the one that it was added with, or nil.
+func (r *Readers) Remove(tenant, id string, spec *learn.Spec) {
+	if spec != nil {
+		r.list(tenant, id, spec, false)
+	}
+}
+
+func (r *Readers) list(tenant, id string, spec *learn.Spec, listed bool) {
 	family := spec.Family
 	if len(spec.Filter.Families) > 0 {
 		family = ""
@@ -28,7 +39,7 @@ func (r *Readers) Count(tenant, id string, spec *learn.Spec, n int) {
 	defer r.mu.Unlock()
 	families := r.tenants[tenant]
 	ids := slices.DeleteFunc(families[family], func(other string) bool { return other == id })
-	if n > 0 {
+	if listed {
 		ids = append(ids, id)
 	}
 	switch {

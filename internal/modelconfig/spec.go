@@ -110,8 +110,10 @@ func EvidenceOf(m *catalogue.Model, spec *learn.Spec) evidence.Config {
 // Blends reports whether blend corrects the model's scores.
 func Blends(m *catalogue.Model, spec *learn.Spec) bool {
 	c := EvidenceOf(m, spec)
-	return c.Mode == evidence.Blend && !c.Learns
+	return blends(&c)
 }
+
+func blends(c *evidence.Config) bool { return c.Mode == evidence.Blend && !c.Learns }
 
 func Absent(raw json.RawMessage) bool { return len(raw) == 0 || bytes.Equal(raw, []byte("null")) }
 

@@ -11,10 +11,20 @@ import (
 
 // portion is the first outcomes of a list, as many as one command may have.
 type portion struct {
-	end     int   // in the list
-	valid   int   // outcomes without an error
-	weights int64 // what their width costs
+	end   int // in the list
+	valid int // outcomes without an error
+	cost
 }
+
+// cost is what outcomes cost the models, in weights.
+type cost struct {
+	weights int64 // of learning and of scoring
+	learned int64 // those of learning: each may be new, and take memory
+}
+
+func (c cost) plus(d cost) cost { return cost{c.weights + d.weights, c.learned + d.learned} }
+
+func (c cost) exceeds(limit cost) bool { return c.weights > limit.weights || c.learned > limit.learned }
 
 // record proposes the outcomes that have no error, in portions that other tenants need
 // not wait long for. Once some have results, what goes wrong is the error of the rest.
@@ -46,14 +56,14 @@ func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, families i
 	shares, tenant := &s.Machine.Shares, w.Principal.TenantID
 	share, updates := shares.Of(tenant), shares.Updates()
 	margin := s.Memory.Margin.Load()
-	weights := min(updates*admission.UpdateWeights, min(s.Memory.Left(tenant), margin)/admission.WeightBytes/2) // half: two may be under way
-	p := s.cut(tenant, outcomes, checked, share.Portion(families, updates), max(weights, 0))
+	room := max(min(s.Memory.Left(tenant), margin), 0) / admission.WeightBytes / 2 // half: two may be under way
+	p := s.cut(tenant, outcomes, checked, share.Portion(families, updates), cost{updates * admission.UpdateWeights, room})
 	if p.weights > admission.MaxWeights {
 		return p.end, []Result{{Err: admission.ErrTooWide(p.weights)}}, core.Receipt{}, nil
 	}
 	outcomes, checked = outcomes[:p.end], checked[:p.end]
 	place, err := shares.Enter(ctx, share, shares.Of(s.Owner(tenant)), p.valid, familiesOf(outcomes), p.weights, updates)
-	bytes := p.weights * admission.WeightBytes // each weight may be new
+	bytes := p.learned * admission.WeightBytes
 	if err == nil {
 		place, err = shares.Reserve(ctx, place, bytes, margin)
 	}
@@ -61,9 +71,9 @@ func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, families i
 		return 0, nil, core.Receipt{}, err
 	}
 	defer place.Leave()
-	if place.Waited && p.weights > 0 { // the models may have become much wider meanwhile
+	if place.Waited { // the models may have become much wider or larger meanwhile
 		most := min(2*max(p.weights, place.Weights()), admission.MaxWeights)
-		if now := s.cut(tenant, outcomes, checked, p.valid, most); now.valid < p.valid || now.weights > most {
+		if now := s.cut(tenant, outcomes, checked, p.valid, cost{most, most}); now.valid < p.valid || now.weights > most {
 			return 0, nil, core.Receipt{}, nil
 		}
 	}
@@ -92,33 +102,39 @@ func (s *Outcomes) admit(tenant string, first *Input, bytes int64) error {
 
 // cut returns a portion of at most so many outcomes and weights. The first outcome is in it,
 // whatever it costs.
-func (s *Outcomes) cut(tenant string, outcomes []Input, checked []Result, most int, weights int64) (p portion) {
+func (s *Outcomes) cut(tenant string, outcomes []Input, checked []Result, most int, limit cost) (p portion) {
 	var meter admission.Meter
 	var family string
-	var cost int64
+	var one cost
 	for ; p.end < len(outcomes) && p.valid < most; p.end++ {
 		if checked[p.end].Err != nil {
 			continue
 		}
 		o, before := &outcomes[p.end].Outcome, meter.Width
 		if meter.Add(o); meter.Width != before || o.Family != family {
-			family, cost = o.Family, s.weights(tenant, o.Family, meter.Width)
+			family, one = o.Family, s.costOf(tenant, o.Family, meter.Width)
 		}
-		if p.valid > 0 && p.weights+cost > weights {
+		if p.valid > 0 && p.plus(one).exceeds(limit) {
 			break
 		}
 		p.valid++
-		p.weights += cost
+		p.cost = p.plus(one)
 	}
 	return p
 }
 
-// weights returns what an outcome of a family costs all models, as they are now.
-func (s *Outcomes) weights(tenant, family string, width admission.Width) (sum int64) {
+// costOf returns what an outcome of a family costs all models, as they are now.
+func (s *Outcomes) costOf(tenant, family string, width admission.Width) (sum cost) {
 	d := &s.Machine.Directory
 	d.Readers.Each(tenant, family, func(id string) {
-		if mr := d.Models().Get(id); mr != nil {
-			sum += width.Weights(mr.Actor.Crosses())
+		mr := d.Models().Get(id)
+		if mr == nil {
+			return
+		}
+		weights := width.Weights(mr.Actor.Crosses())
+		steps, scores := mr.Actor.ScoreCost(width.Row())
+		if sum.weights += weights + steps; !scores {
+			sum.learned += weights
 		}
 	})
 	return sum

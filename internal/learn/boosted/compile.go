@@ -32,7 +32,7 @@ func newForest(m *model, columns []Column) (*forest, error) {
 	if m.average {
 		f.divisor = float64(len(m.trees))
 	}
-	f.inputs = newInputs(columns, use)
+	f.inputs, f.walk = newInputs(columns, use), f.longestWalk()
 	if f.explains = newExplainer(f, c, columns, use); f.explains.steps > maxSteps {
 		return nil, problemf("", "has trees too deep to explain: Σ depth² of the leaves is %.3g, want at most %d", f.explains.steps, maxSteps)
 	}

@@ -2,6 +2,7 @@ package boosted
 
 import (
 	"math"
+	"slices"
 	"sync"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -30,6 +31,7 @@ type forest struct {
 	plain []column // columns [0, len(plain)); plain[0] is not used
 	coded []coded  // columns [len(plain), width)
 	width int
+	walk  int // the most nodes that a score visits
 
 	sigma    float64
 	divisor  float64 // of the sum, before the sigmoid
@@ -101,6 +103,28 @@ func (f *forest) Score(req *learn.Request, res *learn.Result) {
 		encode.SortExplanations(res.Explanations)
 	}
 	f.scratch.Put(s)
+}
+
+// Cost implements learn.CostView. A step is two nodes.
+func (f *forest) Cost(_, _ int) int64 { return int64(f.walk/2 + f.width + 4*f.inputs.n) }
+
+// longestWalk returns the most nodes that sum visits. The trees of a group all walk as far as the deepest.
+func (f *forest) longestWalk() (nodes int) {
+	height := make([]uint16, len(f.nodes))
+	for i, n := range slices.Backward(f.nodes) { // children come behind their parents
+		height[i] = 1
+		if int(n.child) != i {
+			height[i] += max(height[n.child], height[n.child+1])
+		}
+	}
+	for group := range slices.Chunk(f.roots, 8) {
+		var most uint16
+		for _, root := range group {
+			most = max(most, height[root])
+		}
+		nodes += len(group) * int(most)
+	}
+	return nodes
 }
 
 func (f *forest) AppendInputs(dst []string) []string {

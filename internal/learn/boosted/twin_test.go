@@ -248,3 +248,22 @@ func TestExplanationsAreShapleyValues(t *testing.T) {
 		}
 	}
 }
+
+func TestCostCoversTheLongestWalks(t *testing.T) {
+	m, f := mustForest(t, randomModel(rand.New(rand.NewPCG(1, 2)), 50, 31, 6))
+	var height func(tr *tree, node int) int
+	height = func(tr *tree, node int) int {
+		if node < 0 {
+			return 1
+		}
+		return 1 + max(height(tr, tr.splits[node].left), height(tr, tr.splits[node].right))
+	}
+	sum, most := 0, 0
+	for i := range m.trees {
+		h := height(&m.trees[i], m.trees[i].root())
+		sum, most = sum+h, max(most, h)
+	}
+	if f.walk < sum || f.walk > most*len(m.trees) || f.Cost(0, 0) < int64(sum/2) {
+		t.Errorf("got %d nodes and %d steps, want %d to %d nodes", f.walk, f.Cost(0, 0), sum, most*len(m.trees))
+	}
+}

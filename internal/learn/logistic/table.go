@@ -66,6 +66,9 @@ func (t *table) Score(req *learn.Request, res *learn.Result) {
 	res.Score = learn.Sigmoid(z)
 }
 
+// Cost implements learn.CostView. A score visits every field of the model, and searches for those of each pair.
+func (t *table) Cost(_, _ int) int64 { return int64(4*len(t.fields) + 64*len(t.crossed.Pairs)) }
+
 // Share implements learn.SharingView.
 func (t *table) Share(row decision.Row, parts []learn.Part) (_ []learn.Part, ok bool) {
 	parts = parts[:0]

@@ -54,6 +54,9 @@ func (v *view) appendOffer(item []float64) {
 	}
 }
 
+// Cost implements learn.CostView. A step is four multiplications.
+func (v *view) Cost(_, _ int) int64 { return int64(len(v.w1)/4 + len(v.w2)) }
+
 // Score implements learn.View. There are no explanations: an embedding has no
 // field to name.
 func (v *view) Score(req *learn.Request, res *learn.Result) {

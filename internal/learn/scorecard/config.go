@@ -62,6 +62,7 @@ func compile(config json.RawMessage, problems *decision.Problems) *Scorecard {
 		card.fields = append(card.fields, newFieldRules(name, rules))
 	}
 	slices.SortFunc(card.fields, func(a, b fieldRules) int { return cmp.Compare(a.name, b.name) })
+	card.cost = costOf(card.fields)
 	return card
 }
 

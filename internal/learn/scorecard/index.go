@@ -67,7 +67,25 @@ type entry[T string | float64] struct {
 // sort also drops what a rule repeats.
 func (x index[T]) sort() index[T] {
 	slices.SortFunc(x, func(a, b entry[T]) int { return cmp.Or(cmp.Compare(a.operand, b.operand), a.rule-b.rule) })
-	return slices.Clone(slices.Compact(x))
+	x = slices.Clone(slices.Compact(x))
+	for i := 1; i < len(x); i++ {
+		if x[i].operand == x[i-1].operand {
+			x[i].operand = x[i-1].operand // texts that share their bytes are compared faster
+		}
+	}
+	return x
+}
+
+// longestRun returns how many rules at most have the same operand.
+func (x index[T]) longestRun() (most int) {
+	first := 0
+	for i := range x {
+		if x[i].operand != x[first].operand {
+			first = i
+		}
+		most = max(most, i-first+1)
+	}
+	return most
 }
 
 // find adds the rules that have the operand. slices.BinarySearchFunc would move a text to the heap.

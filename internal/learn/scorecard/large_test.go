@@ -43,3 +43,28 @@ func TestLongListsAndLargeSets(t *testing.T) {
 		t.Errorf("got %v points with %v allocations, want %v with none", got.Raw, allocs, want)
 	}
 }
+
+// Long lists of different values, such as postal codes, are cheap, and the estimate knows it.
+func TestCost(t *testing.T) {
+	cost := func(step, values int) int64 {
+		var rules []any
+		for i := range 50 {
+			list := make([]string, 200)
+			for k := range list {
+				list[k] = strconv.Itoa(i*step + k)
+			}
+			rules = append(rules, map[string]any{"field": "a", "operator": "in", "value": list, "points": 1})
+		}
+		config, err := json.Marshal(map[string]any{"rules": rules})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return newCard(t, string(config)).Publish().(learn.CostView).Cost(values, 5)
+	}
+	if got := cost(200, 10); got > 1000 {
+		t.Errorf("different lists and 10 values: got %d steps, want at most 1000", got)
+	}
+	if got := cost(0, 200); got < 50*200 {
+		t.Errorf("equal lists and 200 values: got %d steps, want one for each operand at least", got)
+	}
+}

@@ -35,6 +35,7 @@ type Scorecard struct {
 	linear          bool
 	fields          []fieldRules // ascending names
 	names           []string     // of the rules, for explanations
+	cost            cost
 }
 
 // New makes a scorecard from its configuration. A scorecard has no state: one

@@ -110,7 +110,7 @@ func TestValuesThatClaimTooMuch(t *testing.T) {
 			if tc.values == string(repeated) { // whole, but too large
 				want = ErrLimit
 			}
-			if err := checkPage(file.Root().Column("Flag"), format.Uncompressed, &h, strings.NewReader(tc.values), 1500); !errors.Is(err, want) {
+			if _, err := checkPage(file.Root().Column("Flag"), format.Uncompressed, &h, strings.NewReader(tc.values), 1500); !errors.Is(err, want) {
 				t.Errorf("%s, version %d: got %v, want it refused", tc.encoding, version, err)
 			}
 		}

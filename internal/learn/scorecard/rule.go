@@ -50,14 +50,14 @@ type operand struct {
 }
 
 // matches reports whether the rule applies to the values of its field: one, or
-// the members of a set. equal says that one of them equals an operand. An empty
-// set differs from every text.
-func (r *rule) matches(values []decision.Field, equal bool) bool {
+// the members of a set. equal has the rule's place if one of them equals an
+// operand. An empty set differs from every text.
+func (r *rule) matches(values []decision.Field, equal *ruleSet, place int) bool {
 	switch r.op {
 	case opEq, opIn:
-		return equal
+		return equal.has(place)
 	case opNeq, opNotIn:
-		return !equal && r.reads(&values[0])
+		return !equal.has(place) && r.reads(&values[0])
 	case opContains, opStartsWith:
 		// Members ascend. If any is the text or starts with it, the first that is not below it does.
 		i := sort.Search(len(values)-1, func(i int) bool { return values[i].Text >= r.text })

@@ -110,6 +110,7 @@ func (s *Scorecard) Score(req *learn.Request, res *learn.Result) {
 	}
 	raw := s.base
 	row := req.Row
+	var equal ruleSet // of the last field that has operands
 	for i, k := 0, 0; i < len(row) && k < len(s.fields); {
 		field := &s.fields[k]
 		if row[i].Name != field.name {
@@ -124,13 +125,13 @@ func (s *Scorecard) Score(req *learn.Request, res *learn.Result) {
 		for j < len(row) && row[j].Name == field.name {
 			j++
 		}
-		var equal ruleSet
 		if len(field.texts)+len(field.numbers) > 0 {
+			equal = ruleSet{}
 			field.find(row[i:j], &equal)
 		}
 		for r := range field.rules {
 			rule := &field.rules[r]
-			if !rule.matches(row[i:j], equal.has(r)) {
+			if !rule.matches(row[i:j], &equal, r) {
 				continue
 			}
 			raw += rule.points

@@ -129,6 +129,9 @@ export class Client {
     offers: Offer[],
     more: { customer?: string; attributes?: Attributes; context?: Attributes; channel?: string; explain?: boolean; decisionId?: string; dryRun?: boolean } = {},
   ): Promise<Decision> {
+    for (const o of offers) {
+      if (typeof o !== "string" && Number.isNaN(o.value)) throw new TypeError(`the value of the offer ${o.id} is NaN; give every offer a value, or none`);
+    }
     const answer = await this.#call<Schemas["FamilyRanking"]>({
       method: "POST",
       path: scorer(model) + "/score-offer-set",
@@ -164,9 +167,10 @@ export class Client {
     outcome: string,
     more: { offer?: string; customer?: string; value?: number; attributes?: Attributes; model?: string; key?: string } = {},
   ): Promise<Schemas["Recorded"]> {
-    if (typeof decision === "object" && decision?.id === "") {
+    if ((typeof decision === "string" ? decision : decision?.id) === "") {
       throw new TypeError("a dry run is no decision; pass null, with the customer, the attributes and the offer that was shown");
     }
+    if (Number.isNaN(more.value)) throw new TypeError("value is NaN; give the amount, or leave it out");
     // With its customer and offer, the outcome is recorded even if the decision was forgotten.
     const known = typeof decision === "string" ? { id: decision } : (decision ?? undefined);
     const { customer, best, modelId } = { customer: undefined, best: undefined, modelId: undefined, ...known };

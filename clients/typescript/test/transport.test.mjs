@@ -41,6 +41,14 @@ test("a query leaves out what has no value", async () => {
   assert.deepEqual(urls, ["http://n1.test/api/v1/offers?days=0"]);
 });
 
+test("an amount of NaN and the id of a dry run are refused", async () => {
+  const { sent, client } = answering("{}");
+  await assert.rejects(client.respond("dec", "convert", { value: NaN }), /value is NaN/);
+  await assert.rejects(client.rank("m", ["a", { id: "b", value: NaN }]), /value of the offer b is NaN/);
+  await assert.rejects(client.respond("", "accept", { customer: "c" }), /dry run/);
+  assert.equal(sent.length, 0);
+});
+
 test("a reward of NaN or null is refused", async () => {
   const { sent, client } = answering("{}");
   await assert.rejects(client.reward("id", { token: "t" }, NaN), /would count as 1/);

@@ -46,6 +46,8 @@ type Recorded struct {
 	Duplicate      bool   `json:"duplicate"` // its idempotency key was used before
 	// NumbersAsText are the attributes that came as text, and that the outcome's model knows only as numbers.
 	NumbersAsText []string `json:"numbersAsText,omitempty"`
+	// ChangedInputs had another value in the decision. If only successes change them, they give the label away.
+	ChangedInputs []string `json:"changedInputs,omitempty"`
 }
 
 // BulkRecorded is the answer to many outcomes.

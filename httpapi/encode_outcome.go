@@ -29,6 +29,9 @@ func appendRecorded(dst []byte, in *outcomes.Input, r *outcomes.Result, numbersA
 		dst = append(dst, `,"duplicate":true`...)
 	}
 	dst = appendNames(dst, `,"numbersAsText":[`, numbersAsText)
+	if in.Amendment != nil {
+		dst = appendNames(dst, `,"changedInputs":[`, in.Amendment.Changed)
+	}
 	return append(dst, '}', '\n')
 }
 

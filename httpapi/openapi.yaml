@@ -6484,7 +6484,7 @@ components:
         finishedAt: {$ref: "#/components/schemas/TimeOrNull"}
     Outcome:
       type: object
-      description: customerId or decisionId is required
+      description: customerId or decisionId is required. Attributes and context that the joined decision did not have are recorded, but models do not learn them, unless the ranking had no attributes at all and its family does not learn from silence.
       required: [outcome]
       properties:
         customerId: {type: string, minLength: 1, maxLength: 255, description: that of the decision unless given}
@@ -6519,6 +6519,7 @@ components:
         status: {type: string, enum: [recorded]}
         timestamp: {$ref: "#/components/schemas/Time"}
         duplicate: {type: boolean, description: true of a repetition of what was recorded before; else absent}
+        changedInputs: {type: array, items: {type: string}, description: "of a joined outcome: the inputs that it gave another value than its decision had. Models learn the outcome's value. If only successes change it, it gives the label away: send it under another name. Absent without any, and below level 16 of the log"}
         numbersAsText: {type: array, items: {type: string}, description: "of an outcome that names a decision or a model: the attributes that came as text, such as `\"95000\"`, and that this model knows only as numbers. It takes them for missing; send them as numbers. Absent if there are none"}
     BulkOutcomes:
       type: object

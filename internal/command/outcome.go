@@ -11,6 +11,7 @@ import (
 //
 //	outage     optional: the byte markOutage
 //	off        optional: the byte markSilenceOff
+//	amendment  optional: the byte markAmendment, then see appendAmendment
 //	original   optional: the byte markOriginal, then see appendOriginal
 //	whole      optional, after an original: the byte markWhole, then its family and its two rows
 //	channel    optional: the byte markChannel, then the decision's channel, length-prefixed
@@ -49,6 +50,7 @@ const (
 	markWhole      = markTime | 64
 	markOutage     = markTime | 128
 	markSilenceOff = markTime | 128 | 1
+	markAmendment  = markTime | 64 | 1
 	// The flags of an original.
 	originalByContact = 1
 	originalShown     = 2
@@ -75,6 +77,9 @@ const LevelOutage = 15
 // LevelSilenceOff is the level of the builds that read that an outcome came while no silence was recorded.
 const LevelSilenceOff = 15
 
+// LevelAmendment is the level from which models do not learn the fields that an outcome adds to its decision.
+const LevelAmendment = 16
+
 // minFieldSize is the encoded size of the shortest field: an empty name and its
 // kind.
 const minFieldSize = 2
@@ -87,6 +92,9 @@ func AppendOutcome(b []byte, o *decision.Outcome) []byte {
 	}
 	if o.SilenceOff {
 		b = append(b, markSilenceOff)
+	}
+	if o.Amendment != nil {
+		b = appendAmendment(append(b, markAmendment), o.Amendment)
 	}
 	if o.Original != nil {
 		b = appendOriginal(append(b, markOriginal), o.Original)
@@ -145,6 +153,28 @@ func AppendOutcome(b []byte, o *decision.Outcome) []byte {
 		b = AppendCounted(b, o.Counted)
 	}
 	return b
+}
+
+// appendAmendment appends the three lists of names, each with its count, and the replaced values, a row.
+func appendAmendment(b []byte, a *decision.Amendment) []byte {
+	for _, names := range [...][]string{a.Added, a.AddedToOffer, a.Changed} {
+		b = wire.AppendUvarint(b, uint64(len(names)))
+		for _, name := range names {
+			b = wire.AppendString(b, name)
+		}
+	}
+	return AppendRow(b, a.Replaced)
+}
+
+func readAmendment(r *wire.Reader) *decision.Amendment {
+	a := &decision.Amendment{}
+	for _, names := range [...]*[]string{&a.Added, &a.AddedToOffer, &a.Changed} {
+		for range r.Count(1) {
+			*names = append(*names, r.String())
+		}
+	}
+	a.Replaced = ReadRow(r, nil)
+	return a
 }
 
 // appendOriginal appends index and place of the id as uvarints, model, offer, category and channel, the
@@ -261,6 +291,10 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 	if silenceOff {
 		flags = r.Byte()
 	}
+	var amendment *decision.Amendment
+	if flags == markAmendment {
+		amendment, flags = readAmendment(r), r.Byte()
+	}
 	var original *decision.Original
 	if flags == markOriginal {
 		if original, flags = readOriginal(r), r.Byte(); flags == markWhole {
@@ -292,7 +326,7 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 		IdempotencyKey: r.String(), At: r.Varint(),
 		Direction: decision.Direction(flags >> directionShift & directionMask), Joined: flags&flagJoined != 0,
 		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt), Unassigned: unassigned, Seen: seen, Original: original,
-		OtherChannel: otherChannel, DecidedChannel: channel, InOutage: inOutage, SilenceOff: silenceOff,
+		OtherChannel: otherChannel, DecidedChannel: channel, InOutage: inOutage, SilenceOff: silenceOff, Amendment: amendment,
 	}
 	if flags&flagValue != 0 {
 		o.HasValue, o.ConversionValue = true, r.Float()

@@ -44,7 +44,9 @@ func TestOutcomeRoundTrip(t *testing.T) {
 	whole.Original = &decision.Original{ID: rejoin.Original.ID, Shown: 4, Whole: true, Family: "f", Attributes: full.Attributes, OfferAttributes: full.Context}
 	inOutage := whole
 	inOutage.InOutage, inOutage.SilenceOff = true, true
-	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin, elsewhere, whole, inOutage} {
+	amended := inOutage
+	amended.Amendment = &decision.Amendment{Added: []string{"a", "b"}, AddedToOffer: []string{"c"}, Changed: []string{"hour"}, Replaced: full.Context}
+	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin, elsewhere, whole, inOutage, amended} {
 		b := AppendOutcome(nil, &want)
 		r := wire.NewReader(string(b))
 		var got decision.Outcome

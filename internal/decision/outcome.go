@@ -113,6 +113,8 @@ type Outcome struct {
 	// empty only where the decision's silence counts.
 	OtherChannel   bool
 	DecidedChannel string
+	// Amendment is set where a joined outcome brought other inputs than its decision had.
+	Amendment *Amendment
 	// Before is the customer's history with the offer as it stood before this
 	// outcome; set when applied.
 	Before Summary
@@ -203,6 +205,9 @@ func (o *Outcome) Clone() *Outcome {
 	}
 	c.Attributes, c.Context, c.OfferAttributes = o.Attributes.Clone(), o.Context.Clone(), o.OfferAttributes.Clone()
 	c.Earlier = cloneKinds(o.Earlier)
+	if o.Amendment != nil {
+		c.Amendment = o.Amendment.clone()
+	}
 	if o.Original != nil {
 		r := *o.Original
 		r.ModelID, r.OfferID, r.CategoryID, r.ChannelID = strings.Clone(r.ModelID), strings.Clone(r.OfferID), strings.Clone(r.CategoryID), strings.Clone(r.ChannelID)
@@ -233,6 +238,9 @@ func (o *Outcome) Silence() Outcome {
 	s.Seen.Offer = o.Seen.Counted
 	if o.OtherChannel {
 		s.ChannelID = o.DecidedChannel
+	}
+	if a := o.Amendment; a != nil {
+		s.Context, s.Amendment = AppendMerged(nil, o.Context, a.Replaced), &Amendment{Added: a.Added}
 	}
 	return s
 }

@@ -48,6 +48,8 @@ type Interaction struct {
 	RejoinOutcome        string   `parquet:"rejoinOutcome,optional,dict"`
 	RejoinClassification string   `parquet:"rejoinClassification,optional,dict"`
 	RejoinValue          *float64 `parquet:"rejoinValue,optional"`
+	// What a joined outcome added to the inputs of its decision, or changed, as JSON.
+	Amendment string `parquet:"amendment,optional,dict"`
 }
 
 // rejoin is the outcome of a row that repeats another with its decision. The row is neutral and has no
@@ -81,6 +83,10 @@ func interactionOf(o *decision.Outcome, buf []byte) (Interaction, []byte) {
 	}
 	for _, k := range o.Earlier {
 		i.Earlier = append(i.Earlier, Kind{own(k.Type), k.Class.String()})
+	}
+	if o.Amendment != nil {
+		text, _ := json.Marshal(o.Amendment) // lists of texts
+		i.Amendment = string(text)
 	}
 	if o.Original != nil {
 		i.RejoinOf, i.RejoinOutcome, i.RejoinClassification, i.RejoinValue = o.Original.ID.String(), i.Outcome, i.Classification, i.ConversionValue
@@ -122,6 +128,11 @@ func (i *Interaction) outcome(o *decision.Outcome) error {
 		o.Class, _ = decision.ParseClassification(i.RejoinClassification)
 		if i.RejoinValue != nil {
 			o.ConversionValue, o.HasValue = *i.RejoinValue, true
+		}
+	}
+	if i.Amendment != "" {
+		if err := json.Unmarshal([]byte(i.Amendment), &o.Amendment); err != nil {
+			return fmt.Errorf("amendment of %s: %w", i.InteractionID, err)
 		}
 	}
 	for _, k := range i.Earlier {

@@ -22,11 +22,16 @@ const outcomes = 1000
 // history has outcomes of three days.
 func history(_ context.Context, after, upTo uint64, f func(*decision.Outcome) error) error {
 	for i := after + 1; i <= min(upTo, outcomes); i++ {
+		var amendment *decision.Amendment
+		if i%4 == 0 {
+			amendment = &decision.Amendment{Added: []string{"device"}}
+		}
 		if err := f(&decision.Outcome{
 			ID: decision.InteractionID{Index: i}, CustomerID: fmt.Sprint("c", i%50), OfferID: fmt.Sprint("o", i%7), Type: "click", Class: decision.Classification(i % 3),
 			At: 1_790_000_000_000 + int64(i)*250_000, Before: decision.Summary{Positives: uint32(i % 5), Impressions: 9},
 			Attributes: decision.Row{{Name: "age", Kind: decision.Number, Num: float64(i * 31 % 70)}, {Name: "segment", Kind: decision.Text, Text: fmt.Sprint("s", i%4)}},
 			Context:    decision.Row{{Name: "device", Kind: decision.Text, Text: fmt.Sprint("d", i%3)}},
+			Amendment:  amendment,
 		}); err != nil {
 			return err
 		}

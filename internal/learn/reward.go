@@ -86,9 +86,14 @@ func (s *Spec) Misses(modelID string, o *decision.Outcome) bool {
 // others have them in the row, as in scoring.
 func (s *Spec) OfferApart() bool { return s.Type == decision.ContextualBandit }
 
-// mergeOver merges over into row, whose memory it uses.
-func mergeOver(row, over decision.Row) decision.Row {
-	n := len(row)
-	all := decision.AppendMerged(row, row, over)
+// mergeOver merges over, without the fields of some names, into row, whose memory it uses.
+func mergeOver(row, over decision.Row, without []string) decision.Row {
+	all := row
+	if len(without) > 0 {
+		all = decision.AppendWithout(row, over, without)
+		over = all[len(row):]
+	}
+	n := len(all)
+	all = decision.AppendMerged(all, row, over)
 	return all[:copy(all, all[n:])]
 }

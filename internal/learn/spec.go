@@ -140,28 +140,43 @@ func (s *Spec) AppendHistory(row decision.Row, history *decision.Summary, at int
 }
 
 // Example fills ex from the outcome when the model learns from it. scratch is
-// the memory of the merged row, to be passed again.
+// the memory of the merged row, to be passed again. The fields that an outcome added to
+// its decision are no inputs.
 func (s *Spec) Example(modelID string, o *decision.Outcome, ex *Example, scratch *decision.Row) bool {
 	positive, weight, ok := s.Label(o)
 	if !ok || !s.Admits(modelID, o) {
 		return false
 	}
-	row := o.Attributes
-	mix := len(o.OfferAttributes) > 0 && !s.OfferApart()
-	if len(o.Context) > 0 || len(s.InteractionInputs) > 0 || mix || s.TakesOffer() {
-		*scratch = decision.AppendMerged((*scratch)[:0], o.Attributes, o.Context)
+	row, offer := o.Attributes, o.OfferAttributes
+	mix := len(offer) > 0 && !s.OfferApart()
+	if len(o.Context) > 0 || len(s.InteractionInputs) > 0 || mix || s.TakesOffer() || o.Amendment != nil {
+		row = decision.AppendMerged((*scratch)[:0], o.Attributes, o.Context)
+		categoryID, channelID, addedToOffer := o.CategoryID, o.ChannelID, []string(nil)
+		if a := o.Amendment; a != nil {
+			row, addedToOffer = decision.AppendWithout(row[:0], row, a.Added), a.AddedToOffer
+			if decision.HasName(a.Added, FieldChannelID) {
+				channelID = ""
+			}
+			if decision.HasName(addedToOffer, FieldOfferCategory) {
+				categoryID = ""
+			}
+		}
 		if mix {
-			*scratch = mergeOver(*scratch, o.OfferAttributes)
+			row = mergeOver(row, offer, addedToOffer)
 		}
 		if len(s.InteractionInputs) > 0 {
 			history, at := o.History()
-			*scratch = s.AppendHistory(*scratch, history, at)
+			row = s.AppendHistory(row, history, at)
 		}
-		*scratch = s.AppendOffer(*scratch, o.OfferID, o.CategoryID, o.ChannelID)
-		row = *scratch
+		row = s.AppendOffer(row, o.OfferID, categoryID, channelID)
+		if *scratch = row; len(addedToOffer) > 0 {
+			n := len(row)
+			*scratch = decision.AppendWithout(row, offer, addedToOffer)
+			row, offer = (*scratch)[:n:n], (*scratch)[n:]
+		}
 	}
 	*ex = Example{
-		ID: o.ID, Row: row, Offer: o.OfferAttributes, CustomerID: o.CustomerID, OfferID: o.OfferID, CategoryID: o.CategoryID,
+		ID: o.ID, Row: row, Offer: offer, CustomerID: o.CustomerID, OfferID: o.OfferID, CategoryID: o.CategoryID,
 		ChannelID: o.ChannelID, ImportID: o.ImportID, At: o.At, Positive: positive, Weight: weight,
 	}
 	return true

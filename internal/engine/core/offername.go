@@ -17,17 +17,17 @@ type offerName struct {
 	with, without int
 }
 
-func (n *offerName) count(o *decision.Outcome) {
+func (n *offerName) count(o *decision.Outcome, offer decision.Row) {
 	if o.OfferID == "" {
 		return
 	}
 	isID := func(f decision.Field) bool { return f.Kind == decision.Text && f.Text == o.OfferID }
-	switch i := slices.IndexFunc(o.OfferAttributes, isID); {
+	switch i := slices.IndexFunc(offer, isID); {
 	case i >= 0:
 		if n.with++; n.attribute == "" {
-			n.attribute = strings.Clone(o.OfferAttributes[i].Name)
+			n.attribute = strings.Clone(offer[i].Name)
 		}
-	case len(o.OfferAttributes) == 0 && !slices.ContainsFunc(o.Attributes, isID):
+	case len(offer) == 0 && !slices.ContainsFunc(o.Attributes, isID):
 		n.without++
 	}
 }

@@ -43,6 +43,7 @@ type Source struct {
 	pasts                    atomic.Pointer[learn.Pasts]
 	rejoined                 atomic.Pointer[map[decision.InteractionID]bool]
 	ties                     atomic.Pointer[learn.Ties]
+	leaks                    atomic.Pointer[learn.Leaks]
 	offerName                atomic.Pointer[offerName]
 	dropped                  atomic.Pointer[learn.Dropped]
 	unrecorded               atomic.Pointer[unrecorded]
@@ -66,6 +67,7 @@ func (s *Source) Describe(m *learn.Metrics) {
 	if s.open != nil && s.open.warning != "" {
 		m.Warnings = append(m.Warnings, s.open.warning)
 	}
+	m.Warnings = append(m.Warnings, s.leaks.Load().Warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.offerName.Load().warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.contacts.Load().warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.dropped.Load().Warnings()...)
@@ -78,7 +80,7 @@ func (s *Source) Describe(m *learn.Metrics) {
 }
 
 // Scan implements learn.Source.
-func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
+func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) (err error) {
 	pasts, err := s.Pasts(ctx)
 	if err != nil {
 		return err
@@ -134,6 +136,15 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 	defer s.dropped.Store(&dropped)
 	var ties learn.Ties
 	defer s.ties.Store(&ties)
+	var leaks *learn.Leaks
+	if s.At != 0 && s.leaks.Load() == nil { // one whole scan is enough
+		leaks = learn.NewLeaks(s.Spec)
+	}
+	defer func() {
+		if err == nil && leaks != nil {
+			s.leaks.Store(leaks)
+		}
+	}()
 	example := func(o *decision.Outcome) error {
 		if positive, _, ok := s.Spec.Label(o); ok {
 			pasts.AsShown(o, positive, &ties)
@@ -141,7 +152,9 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) error {
 		if !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
 			return nil
 		}
-		name.count(o)
+		if name.count(o, ex.Offer); leaks != nil {
+			leaks.Count(o, &ex)
+		}
 		if s.ByCustomer {
 			ex.KeepWithCustomer()
 		}

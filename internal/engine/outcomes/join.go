@@ -167,6 +167,7 @@ func (s *Outcomes) complete(tenantID string, o *decision.Outcome, m *pending.Mat
 	o.Joined, o.Counted, o.Seen, o.Unassigned = true, m.Counted, m.Seen, m.ExperimentID == ""
 	silence := s.Machine.Directory.SilentFamilies().Has(tenantID, m.Family)
 	o.InOutage, o.SilenceOff = m.InOutage && silence, !silence
+	o.Amendment = amendmentOf(o, m, silence)
 	if _, known := o.DecidedAt(); !known {
 		o.Decided = m.At
 	}

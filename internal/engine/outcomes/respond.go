@@ -166,6 +166,11 @@ func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
 		if o.SilenceOff = o.SilenceOff && s.Level() >= command.LevelSilenceOff; o.SilenceOff {
 			level = max(level, command.LevelSilenceOff)
 		}
+		if o.Amendment != nil && s.Level() >= command.LevelAmendment {
+			level = max(level, command.LevelAmendment)
+		} else {
+			o.Amendment = nil
+		}
 		o.OtherChannel = o.OtherChannel && channel
 	}
 	return level

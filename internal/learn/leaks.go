@@ -1,0 +1,136 @@
+package learn
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+)
+
+// Leaks finds the inputs of a training that give the label away, and those that came too late to be learned.
+type Leaks struct {
+	rows                    byLabel
+	present, changed, added fieldCounts
+	// bare: an outcome added fields to a decision without attributes.
+	bare bool
+}
+
+// byLabel counts failures and successes.
+type byLabel struct{ no, yes float64 }
+
+func (n *byLabel) add(positive bool) {
+	if positive {
+		n.yes++
+	} else {
+		n.no++
+	}
+}
+
+// fieldCounts counts rows by the name of a field, for the first maxLeakFields names.
+type fieldCounts map[string]*byLabel
+
+const maxLeakFields = 4096
+
+func (c fieldCounts) add(name string, positive bool) {
+	n := c[name]
+	if n == nil {
+		if len(c) == maxLeakFields {
+			return
+		}
+		n = &byLabel{}
+		c[strings.Clone(name)] = n
+	}
+	n.add(positive)
+}
+
+// NewLeaks returns nil for a model that learns no weights of fields.
+func NewLeaks(s *Spec) *Leaks {
+	if !s.TakesOffer() && !s.OfferApart() {
+		return nil
+	}
+	return &Leaks{present: fieldCounts{}, changed: fieldCounts{}, added: fieldCounts{}}
+}
+
+// Count takes an outcome with its example.
+func (l *Leaks) Count(o *decision.Outcome, ex *Example) {
+	l.rows.add(ex.Positive)
+	for i, f := range ex.Row {
+		if i == 0 || ex.Row[i-1].Name != f.Name {
+			l.present.add(f.Name, ex.Positive)
+		}
+	}
+	for i, f := range ex.Offer {
+		if (i == 0 || ex.Offer[i-1].Name != f.Name) && ex.Row.Get(f.Name) == nil {
+			l.present.add(f.Name, ex.Positive)
+		}
+	}
+	a := o.Amendment
+	if a == nil {
+		return
+	}
+	for _, name := range a.Changed {
+		l.changed.add(name, ex.Positive)
+	}
+	for _, name := range slices.Concat(a.Added, a.AddedToOffer) {
+		l.added.add(name, ex.Positive)
+	}
+	decided := func(f decision.Field) bool {
+		return !slices.Contains(OfferFields, f.Name) && !strings.HasPrefix(f.Name, "interaction.")
+	}
+	l.bare = l.bare || len(a.Added) > 0 && len(ex.Offer) == 0 && !slices.ContainsFunc(ex.Row, decided)
+}
+
+// minLeak is how many rows a warning needs.
+const minLeak = 20
+
+// onlySuccesses reports whether at least 98 % of the rows with a field are successes, and chance would
+// have given it to 20 times as many failures.
+func (l *Leaks) onlySuccesses(n *byLabel) bool {
+	return n.yes >= minLeak && 49*n.no <= n.yes && n.yes*l.rows.no/l.rows.yes >= minLeak*max(n.no, 1)
+}
+
+// differs reports whether the share of n in one label is at least twice that in the other, and 5
+// standard errors away from it.
+func (l *Leaks) differs(n *byLabel) bool {
+	if l.rows.yes < minLeak || l.rows.no < minLeak || n.yes+n.no < minLeak {
+		return false
+	}
+	yes, no, all := n.yes/l.rows.yes, n.no/l.rows.no, (n.yes+n.no)/(l.rows.yes+l.rows.no)
+	return max(yes, no) >= 2*min(yes, no) && max(yes, no)*lossShare >= 1 && math.Abs(yes-no) >= 5*math.Sqrt(all*(1-all)*(1/l.rows.yes+1/l.rows.no))
+}
+
+// Warnings names the inputs and says what to do.
+func (l *Leaks) Warnings(s *Spec) (all []string) {
+	if l == nil {
+		return nil
+	}
+	warn := func(format string, counts fieldCounts, fits func(*byLabel) bool) {
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(counts)), func(name string) bool {
+			return !fits(counts[name]) || !s.Uses(name) || slices.Contains(s.InteractionInputs, name) || !s.TakesOffer() && slices.Contains(OfferFields, name)
+		})
+		if len(names) == 0 {
+			return
+		}
+		n := counts[names[0]]
+		fields := fmt.Sprintf("%q (%.0f of %.0f successes, %.0f of %.0f failures)", names[0], n.yes, l.rows.yes, n.no, l.rows.no)
+		const most = 10
+		for _, name := range names[1:min(len(names), most)] {
+			fields += fmt.Sprintf(", %q", name)
+		}
+		if len(names) > most {
+			fields += fmt.Sprintf(" and %d more", len(names)-most)
+		}
+		all = append(all, fmt.Sprintf(format, fields))
+	}
+	warn("almost only successes have %s; if such a field is not known when you rank, it gives the label away, so the metrics are too good and the scores too low; "+
+		"deselect it in predictors and train again", l.present, l.onlySuccesses)
+	warn("outcomes changed the value of %s after the ranking; the outcome's value is learned and gives the label away; "+
+		"send it under another name, and deselect the field in predictors while the history has such outcomes", l.changed, l.differs)
+	// What only successes add is the checkout's. What failures add too was meant as an input.
+	warn("the training left out %s where only the outcome had it, and not the ranking; if it is known when you rank, send it with the ranking",
+		l.added, func(n *byLabel) bool { return n.no >= minLeak || l.bare && n.yes >= minLeak })
+	return all
+}

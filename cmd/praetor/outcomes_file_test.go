@@ -53,6 +53,7 @@ func TestAnImportReadsEveryOutcomeOrSaysWhyNot(t *testing.T) {
 		"a replacement, sent": {"{\"customerId\":\"\ufffd\"}", "\ufffd@1", ""},
 		"CSV":                 {"customerId,outcome\na,accept\n", "", "CSV"},
 		"an array":            {"[" + a + "," + b + "]", "", "jq -c '.[]'"},
+		"an export":           {`{"interactionId":"int_1","customerId":"a"}`, "", "outcomes export"},
 		"UTF-16":              {"\xff\xfe{\x00}\x00", "", "UTF-16"},
 		"UTF-16 without mark": {"{\x00\"\x00", "", "UTF-16"},
 		"gzip":                {"\x1f\x8b\x08\x00", "", "gzip"},

@@ -140,6 +140,8 @@ func decode(piece []byte) (o api.Outcome, err error) {
 	decoder.DisallowUnknownFields()
 	if err = decoder.Decode(&o); errors.Is(err, io.ErrUnexpectedEOF) {
 		err = errors.New("the object does not end on its line; of indented JSON, import the output of: jq -c . FILE")
+	} else if err != nil && err.Error() == `json: unknown field "interactionId"` {
+		err = errors.New("has an interactionId, as the lines of outcomes export do; an export cannot be imported: move the tenant or restore a backup, or keep only the fields of /respond")
 	}
 	return o, err
 }

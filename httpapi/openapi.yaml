@@ -4318,7 +4318,7 @@ paths:
         is an object. An archived one is `DISABLED`, and the application's default holds.
 
         A family answers with the id of the offer that its model ranks first among `offers` of the context (ids, or objects as in `score-offer-set`); a bandit with
-        arms chooses without them. `decisionId` in the metadata is for the outcome.
+        arms chooses without them. With `offers`, the metadata has the `decisionId` for the outcome.
       security: [{bearer: []}, {apiKey: []}, {}]
       parameters:
         - {name: key, in: path, required: true, description: "id or name of the optimization, or name of the family", schema: {type: string, minLength: 1}}
@@ -4768,7 +4768,7 @@ components:
         is_holdout: {type: boolean, description: the visitor is held out and gets the baseline}
         propensity: {type: number, format: double, description: the chance with which the visitor got this variant or offer}
         reward_token: {type: string, description: "with public_serve: what a page reports its reward with"}
-        decisionId: {type: string, description: "of a family: the decision, for its outcome"}
+        decisionId: {type: string, description: "of a family, if the context has offers: the decision, for its outcome"}
         experimentId: {type: string}
         experimentVariant: {type: string}
     FlagFailure:

@@ -7296,7 +7296,7 @@ components:
       description: "days that put the comparison with the champion in doubt; absent if there are none. anytime is then not conclusive, and autoPromote does not promote the variant. The leader has the higher rate over the whole experiment; it or its rival is the champion"
       required: [reason, from, to, leader, rival]
       properties:
-        reason: {type: string, enum: [leader_behind, rival_fell], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its acceptances got lost, and the other days show no winner"}
+        reason: {type: string, enum: [leader_behind, rival_fell, rival_missing], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its acceptances got lost, and the other days show no winner. rival_missing: the rival has clearly less than its share of the answers on these days, and the other days show no winner"}
         from: {type: string, format: date}
         to: {type: string, format: date, description: included}
         leader: {$ref: "#/components/schemas/DaysOfVariant"}

@@ -24,10 +24,19 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 		count := func(of int, c daycheck.Count) Count {
 			return Count{Samples: uint64(c.Trials), Positives: uint64(c.Positives), designEffect: r.dayEffects[of]}
 		}
-		d, found := daycheck.Pair{Leader: r.byDay(days, leader), Rival: r.byDay(days, other), Shows: func(a, b daycheck.Count) bool {
+		pair := daycheck.Pair{Leader: r.byDay(days, leader), Rival: r.byDay(days, other), Shows: func(a, b daycheck.Count) bool {
 			rest := count(leader, a).anytime(count(other, b), r.level)
 			return rest.Direction() == 1
-		}}.Check()
+		}}
+		reason := api.DaysFell
+		d, found := pair.Check()
+		if found && d.Behind {
+			reason = api.DaysBehind
+		}
+		if both := r.buckets[leader] + r.buckets[other]; !found && r.Answers.PValue < alpha {
+			reason = api.DaysMissing
+			d, found = pair.Missing(r.buckets[other]/both, r.dispersion)
+		}
 		if !found {
 			continue
 		}
@@ -35,10 +44,7 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 			return api.DaysOfVariant{Variant: r.Variants[of].Variant, Samples: uint64(s.Inside.Trials), Rate: s.Inside.Rate(), OtherRate: s.Outside.Rate()}
 		}
 		v.DaysWarning = &api.DaysWarning{
-			Reason: api.DaysFell, From: days[d.End-1].Date, To: days[d.First].Date, Leader: figures(leader, d.Leader), Rival: figures(other, d.Rival),
-		}
-		if d.Behind {
-			v.DaysWarning.Reason = api.DaysBehind
+			Reason: reason, From: days[d.End-1].Date, To: days[d.First].Date, Leader: figures(leader, d.Leader), Rival: figures(other, d.Rival),
 		}
 		undecide(&v.Anytime)
 		if v.Value != nil && v.Value.Anytime.Direction() == direction { // lost yeses take their values along

@@ -162,3 +162,62 @@ func TestDaysWithAHeavyCustomer(t *testing.T) {
 		}
 	}
 }
+
+// A look on each of 14 days at experiments in which a variant lacks answers. The sale is on days 8 to 11.
+// Its good days count only for the variant whose answers arrive.
+func TestMissingDaysAgainstTheTruth(t *testing.T) {
+	const days = 14
+	all, sale := steady(1), steady(0.08).times(2.5, 7, 11)
+	learns := course(func(day int) float64 { return min(0.06+0.02*float64(day), 0.25) })
+	type truth struct{ yes, no, arrive course } // without no, everybody answers
+	for _, c := range []struct {
+		name                 string
+		champion, challenger truth
+		daily                int // decisions of both
+		share                Percent
+		wins                 bool
+	}{
+		{"equal, nothing is lost", truth{sale, nil, all}, truth{sale, nil, all}, 1000, 50_00, false},
+		{"equal, the champion's sale is lost", truth{sale, nil, all.times(0, 7, 11)}, truth{sale, nil, all}, 1000, 50_00, false},
+		{"equal, the challenger's sale is lost", truth{sale, nil, all}, truth{sale, nil, all.times(0, 7, 11)}, 1000, 50_00, false},
+		{"the same, with a tenth of the traffic", truth{sale, nil, all}, truth{sale, nil, all.times(0, 7, 11)}, 3000, 10_00, false},
+		{"equal, half of the sale is lost", truth{sale, nil, all.times(0.5, 7, 11)}, truth{sale, nil, all}, 4000, 50_00, false},
+		{"equal, two sales are lost", truth{sale.times(2.5, 1, 3), nil, all.times(0, 7, 11).times(0, 1, 3)}, truth{sale.times(2.5, 1, 3), nil, all}, 2000, 50_00, false},
+		{"better, the champion's sale is lost", truth{sale, nil, all.times(0, 7, 11)}, truth{sale.times(1.5, 0, days), nil, all}, 1000, 50_00, true},
+		{"better, its own first days are lost", truth{steady(0.08), nil, all}, truth{steady(0.16), nil, all.times(0, 0, 3)}, 1000, 50_00, true},
+		{"better, half of the champion's are always lost", truth{sale, nil, steady(0.5)}, truth{sale.times(1.5, 0, days), nil, all}, 1000, 50_00, true},
+		{"better, more answers by more yeses", truth{sale, steady(0.2), all}, truth{sale.times(1.5, 0, days), steady(0.2), all}, 1000, 50_00, true},
+		{"learns, more answers by more yeses", truth{steady(0.08), steady(0.2), all}, truth{learns, steady(0.2), all}, 4000, 50_00, true},
+	} {
+		p, rng := plan(t, "e", 0, whole-c.share, c.share), rand.New(rand.NewPCG(8, 2))
+		var warned, named, namedAtEnd, namedWithout int
+		for range *dayRuns {
+			var history []api.TrialDay
+			var before, after VariantResult
+			var warns, names, namesWithout bool
+			counts := make([]Count, 3)
+			for day := range days {
+				var today [2]Count
+				for i, v := range []truth{c.champion, c.challenger} {
+					share := float64([]Percent{whole - c.share, c.share}[i]) / float64(whole)
+					n := binomial(rng, c.daily, max(share*v.arrive(day), 1e-12))
+					x := binomial(rng, int(n), v.yes(day))
+					if v.no != nil {
+						n = x + binomial(rng, int(n-x), v.no(day)/(1-v.yes(day)))
+					}
+					today[i] = Count{Samples: n, Positives: x}
+					counts[1+i].Samples += n
+					counts[1+i].Positives += x
+				}
+				history = slices.Insert(history, 0, trialDay(day, today[0], today[1]))
+				before, after = checked(p, counts, history)
+				warns, names, namesWithout = warns || after.DaysWarning != nil, names || after.Anytime.Conclusive, namesWithout || before.Anytime.Conclusive
+			}
+			warned, named, namedAtEnd, namedWithout = warned+count(warns), named+count(names), namedAtEnd+count(after.Anytime.Conclusive), namedWithout+count(namesWithout)
+		}
+		t.Logf("%-48s warned %4d; verdict %4d, at the end %4d; without the check %4d", c.name, warned, named, namedAtEnd, namedWithout)
+		if c.wins && 100*namedAtEnd < 90**dayRuns || !c.wins && 100*named > 8**dayRuns {
+			t.Errorf("%s: got a verdict in %d of %d, at the end in %d; want one: %v", c.name, named, *dayRuns, namedAtEnd, c.wins)
+		}
+	}
+}

@@ -93,7 +93,7 @@ func verdictHolds(h holds, r *Results, v *VariantResult) holds {
 	case v.InDoubt():
 		return h.and("late_answers", "late answers could change the verdict; make the reward window longer, and start a new experiment")
 	case v.DaysWarning != nil:
-		return h.and("days", "some days put the verdict in doubt; check that the acceptances of all variants arrive")
+		return h.and("days", "some days put the verdict in doubt; check that the answers of all variants arrive")
 	case !v.Anytime.Conclusive && r.Answers.Warning:
 		return h.and("undecided", "lost or extra answers could explain the difference; check that the answers of all variants arrive, and none from outside the experiment")
 	case !v.Anytime.Conclusive:

@@ -60,6 +60,8 @@ type Results struct {
 
 	level      float64   // of one comparison
 	dayEffects []float64 // the design effects of the variants' days, which have the excess too
+	buckets    []float64 // of each variant
+	dispersion float64   // of the numbers of samples: the largest of the variants, and at least 1
 }
 
 // Evaluate returns the results; counts[i] is that of Variants[i].
@@ -67,7 +69,7 @@ func (p *Plan) Evaluate(counts []Count) Results {
 	const champion = 1
 	base := counts[champion]
 	level := alpha / float64(max(len(p.Variants)-2, 1))
-	results := Results{Variants: make([]VariantResult, 0, len(counts)), MixedSplits: p.Mixed, level: level}
+	results := Results{Variants: make([]VariantResult, 0, len(counts)), MixedSplits: p.Mixed, level: level, dispersion: 1}
 	assigned, shares := make([]uint64, len(counts)), make([]float64, len(counts))
 	valued := slices.ContainsFunc(counts, Count.valued)
 	for i, c := range counts {
@@ -93,10 +95,11 @@ func (p *Plan) Evaluate(counts []Count) Results {
 		}
 		results.Variants = append(results.Variants, r)
 		results.dayEffects = append(results.dayEffects, max(c.effect(), c.wholeEffect))
+		results.buckets, results.dispersion = append(results.buckets, float64(v.End-v.First)), max(results.dispersion, c.dispersion)
 	}
 	results.SRM.ChiSquare, results.SRM.PValue = ChiSquare(assigned, shares)
 	results.SRM.Warning = results.SRM.PValue < srmAlpha
-	if results.Answers = p.answers(counts); results.Answers.PValue < alpha { // sooner than the warning, as a difference may be found sooner
+	if results.Answers = p.answers(counts, results.dispersion); results.Answers.PValue < alpha { // sooner than the warning, as a difference may be found sooner
 		complete := p.complete(counts)
 		for i := range results.Variants {
 			v := &results.Variants[i]
@@ -118,14 +121,11 @@ func (p *Plan) Evaluate(counts []Count) Results {
 // variant get lost, or only its negative ones, the rates cannot be compared. Customers who answer
 // often count as many independent ones as they are worth. Counts of several splits have no shares to
 // be compared with.
-func (p *Plan) answers(counts []Count) (check SRM) {
+func (p *Plan) answers(counts []Count, dispersion float64) (check SRM) {
 	if p.Mixed {
 		return SRM{PValue: 1}
 	}
-	dispersion, samples, shares := 1.0, make([]uint64, len(counts)), make([]float64, len(counts))
-	for _, c := range counts {
-		dispersion = max(dispersion, c.dispersion)
-	}
+	samples, shares := make([]uint64, len(counts)), make([]float64, len(counts))
 	for i, c := range counts {
 		samples[i], shares[i] = uint64(math.Ceil(float64(c.Samples)/dispersion)), float64(p.Variants[i].End-p.Variants[i].First)
 	}

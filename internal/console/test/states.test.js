@@ -253,6 +253,18 @@ async function experiment(api, rates, answers, values = [], startedAt, promoted 
   return { ids, id: e.id };
 }
 
+state("answers that are lost in a sale make no winner, and a winner with more answers says so", async ({ page, api, says }) => {
+  const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString(), { id, ids } = await experiment(api, { Old: 0, New: 0 }, 0, [], ago(5));
+  const answer = async (k, day, n, rate) => api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `c${k}-${day}-${i}`, modelId: ids[k], timestamp: ago(day), outcome: i % 100 < rate ? "accept" : "dismiss" })) });
+  await Promise.all([answer(0, 4, 800, 8), answer(1, 4, 400, 8), answer(1, 3, 400, 50)]); // the champion has two thirds of the customers
+  await page.reload();
+  await says("today", /Cards\s+Not decided: Old lacks answers on/);
+  assert.doesNotMatch(await says(`tests/${id}`, /New had 400 answers then, and Old 0\./), /is better|Make New/);
+  await Promise.all([answer(0, 2, 800, 8), answer(1, 2, 400, 50)]);
+  await page.reload();
+  await says("", /New is better/, /more than its share of the answers/);
+});
+
 state("the winner of an ended test waits until it is the champion", async ({ page, api, says }) => {
   const { id, ids } = await experiment(api, { Old: 10, New: 40 }, 300);
   await api("PUT", `v1/experiments/${id}`, { status: "completed" });

@@ -77,6 +77,12 @@ export function against(e: any, r: any, modelId: string): string {
 function inDoubt(w: any, byDay: any[], name: (variant: string) => string): { answer: string; text: string } {
   const leader = name(w.leader.variant), rival = name(w.rival.variant), behind = w.reason === "leader_behind";
   const when = w.from === w.to ? `on ${day(w.from)}` : `from ${day(w.from)} to ${day(w.to)}`;
+  if (w.reason === "rival_missing") {
+    return {
+      answer: `Not decided: ${rival} lacks answers ${when}`,
+      text: `${leader} had ${plural(w.leader.samples, "answer")} then, and ${rival} ${num(w.rival.samples)}. The other days show no winner. Check that the answers of both arrive, and none from outside the test.`,
+    };
+  }
   const lasts = !byDay.some((d) => d.date > w.to && d.variants.some((v: any) => v.variant === w.rival.variant && v.positives));
   const since = lasts ? `since ${day(w.from)}` : when;
   const found = behind ? `${leader} leads over the whole test, but is behind` : w.rival.rate ? `${rival} had far fewer yeses` : `${rival} ${lasts ? "has had" : "had"} no yes`;
@@ -97,7 +103,14 @@ export function withoutValues(r: any, names: Map<string, string>): string {
 /** Answers may pause for so many days, as from Friday to Monday. */
 const quietDays = 3;
 
+/** A verdict allows for missing answers as far as totals and days show them. A better variant may also have more answers, so it stands. */
 export function conclusion(e: any, r: any, names: Map<string, string>): Conclusion {
+  const said = verdictOf(e, r, names);
+  if (!r.answers?.warning || !(said.decided || said.harmful)) return said;
+  return { ...said, text: `${said.text} One variant has more than its share of the answers. More yeses can cause that. Before you act, check that no answers get lost.` };
+}
+
+function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   const over = e.status === "completed" || e.status === "archived", stop = over ? "" : ", and you may stop";
   const champion = r.variants.find((v: any) => v.variant === "__champion__");
   const challengers = r.variants.filter((v: any) => v !== champion && v.variant !== "__holdout__");

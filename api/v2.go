@@ -131,6 +131,8 @@ type ContextWinner struct {
 	Share    float64        `json:"share"`   // of the exposures
 	Number   int            `json:"variant_number"`
 	ProbBest float64        `json:"prob_best"`
+	// LevelProbBest has by design factor the chance that the best variant has the winner's level.
+	LevelProbBest map[string]float64 `json:"level_prob_best,omitempty"`
 }
 
 // WinnerDaysWarning names the days that put a winner in doubt.

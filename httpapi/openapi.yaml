@@ -5119,6 +5119,7 @@ components:
         share: {type: number, format: double, description: of the exposures that the training knew}
         variant_number: {type: integer, format: int64, minimum: 1}
         prob_best: {type: number, format: double, minimum: 0, maximum: 1, description: the chance that it is the best variant in this context}
+        level_prob_best: {type: object, additionalProperties: {type: number, format: double, minimum: 0, maximum: 1}, description: "by design factor, the chance that the best variant in this context has the winner's level. A factor without effect keeps prob_best low, but not the chances of the other factors"}
     V2VisitsWarning:
       type: object
       description: "with the reason visits: variants are ranked per exposure, but the rival clearly has more exposures per visitor, and per visitor the leader is behind or not shown to be ahead. The leader is a winner of the last training. In a cmab the figures are those of the contexts in which it wins. Observations in a warehouse are not checked"

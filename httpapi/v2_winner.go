@@ -37,7 +37,11 @@ func answerOfWinner(r *optimizations.Results) *api.Winner {
 	w.Warning = w.Reason != ""
 	if w.Number == 0 {
 		for _, c := range r.Trained.ContextWinners(maxContextWinners) {
-			w.Contexts = append(w.Contexts, api.ContextWinner{Context: contextOf(r.Plan.Space, c.Cell), Share: c.Share, Number: c.Variant + 1, ProbBest: c.ProbBest})
+			space, levels := r.Plan.Space, map[string]float64{}
+			for i, f := range space.Design {
+				levels[f.Name] = r.Trained.LevelChance(space, c.Cell, c.Variant, i)
+			}
+			w.Contexts = append(w.Contexts, api.ContextWinner{Context: contextOf(space, c.Cell), Share: c.Share, Number: c.Variant + 1, ProbBest: c.ProbBest, LevelProbBest: levels})
 		}
 	}
 	return w

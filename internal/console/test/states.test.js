@@ -171,6 +171,20 @@ state("opposite winners by context are a difference", async ({ page, api, says }
   await then(() => json.variants.forEach((v) => (v.conversions = 0)), /No reward has arrived/);
 });
 
+state("a factor without effect hides no difference", async ({ api, says }) => {
+  const factor = (name, ...levels) => ({ name, dtype: "str", levels }), timestamp = new Date(Date.now() - 3 * 86400e3).toISOString();
+  const o = await api("POST", "v2/optimizations", { name: "Page", model_type: "cmab", holdout_percentage: 0, training_data_config: {
+    design_factors: [factor("headline", "a", "b"), factor("colour", "red", "green")], context_factors: [factor("device", "phone", "desk")],
+    reward: { name: "order", type: "bool" }, attribution: { type: "last_touch", conversion_window_hours: 24 },
+  } });
+  const events = await times(480, (i) => ({ anonymous_id: `v${i}`, timestamp, optimization_id: o.id, variant: { headline: "ab"[i % 2], colour: i & 2 ? "red" : "green" }, context: { device: i & 4 ? "phone" : "desk" } }));
+  const orders = events.filter((e, i) => i >> 3 < ((e.variant.headline === "b") === (e.context.device === "phone") ? 45 : 10));
+  await api("POST", "v2/ingest/exposures", { events });
+  await api("POST", "v2/ingest/rewards", { events: orders.map(({ anonymous_id }) => ({ anonymous_id, timestamp, name: "order" })) });
+  await api("POST", `v2/models/${o.model_id}/train`, {});
+  assert.doesNotMatch(await says(`tests/${o.id}`, /the winner depends on device/, /device desk\t.*%\theadline a\n/, /device phone\t.*%\theadline b\n/), /no difference|Chance may explain/);
+});
+
 state("a context factor that nobody has, or that misleads a mab, needs somebody", async ({ api, says }) => {
   const o = await imported(api, "cmab", [[3, "a", 120, 20, "Phone"], [3, "b", 120, 80, "Phone"]]);
   await says("today", /Needs attention\s+Page\s+The context “device” is unknown for nearly all visitors/);

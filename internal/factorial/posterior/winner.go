@@ -76,6 +76,17 @@ type ContextWinner struct {
 	ProbBest float64
 }
 
+// LevelChance returns the chance that the best variant in a context cell has the variant's level of a design factor.
+func (t *Trained) LevelChance(s *factorial.Space, cell uint64, variant, factor int) float64 {
+	row, level, draws := &t.rows[t.rowOf(cell)], s.Levels(variant)[factor], uint32(0)
+	for i, r := range row.runs {
+		if s.Levels(int(r.variant))[factor] == level {
+			draws += row.count(i)
+		}
+	}
+	return float64(draws) / float64(t.draws)
+}
+
 // ContextWinners returns the winners of at most so many contexts, those seen most first.
 func (t *Trained) ContextWinners(most int) (all []ContextWinner) {
 	for r, winner := range t.winners {

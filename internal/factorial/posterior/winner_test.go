@@ -165,3 +165,68 @@ func TestDailyLooksAtAWinner(t *testing.T) {
 		}
 	}
 }
+
+var levelRuns = flag.Int("level-runs", 2, "optimizations for each case of TestSureLevelsAgainstTheTruth")
+
+// The console says that variants differ once a level is sure in some context: its chance is above
+// 1 − 0.005 / (contexts · factors). Here somebody trains and looks seven times. Only the first factor may
+// have an effect, and its best level depends on the context.
+func TestSureLevelsAgainstTheTruth(t *testing.T) {
+	for name, c := range map[string]struct {
+		design, context []int
+		visits          int // between two looks
+		wrong, right    float64
+	}{
+		"equal":              {[]int{2, 2}, []int{2}, 1400, 0.1, 0.1},
+		"equal, rare":        {[]int{2, 2}, []int{2}, 200, 0.02, 0.02},
+		"equal, 6 contexts":  {[]int{2, 3, 2}, []int{2, 3}, 1400, 0.1, 0.1},
+		"equal, 20 contexts": {[]int{2, 2}, []int{4, 5}, 1400, 0.1, 0.1},
+		"large effect":       {[]int{2, 2}, []int{2}, 1400, 0.05, 0.25},
+		"small effect":       {[]int{2, 2}, []int{2}, 1400, 0.1, 0.13},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, rng := space(t, c.design, c.context), rand.New(rand.NewPCG(5, 1))
+			var byVariant, byLevel, atEnd int
+			for range *levelRuns {
+				counts := make([]factorial.Observed, s.Variants()*int(s.Cells()))
+				var variant, level, now bool
+				for range 7 {
+					for range c.visits {
+						v, cell, rate := rng.IntN(s.Variants()), uint64(0), c.wrong
+						for f, levels := range c.context {
+							cell = s.WithLevel(cell, f, rng.IntN(levels))
+						}
+						if int(s.Levels(v)[0]) == s.CellLevel(cell, 0) {
+							rate = c.right
+						}
+						o := &counts[int(cell)*s.Variants()+v]
+						o.Variant, o.Cell, o.N = v, cell, o.N+1
+						if rng.Float64() < rate {
+							o.Sum, o.SumSq = o.Sum+1, o.SumSq+1
+						}
+					}
+					seen := slices.DeleteFunc(slices.Clone(counts), func(o factorial.Observed) bool { return o.N == 0 })
+					trained := train(t, s, CMAB, Bool, seen, Options{Seed: rng.Uint64()})
+					winners := trained.ContextWinners(20)
+					now = false
+					for _, w := range winners {
+						variant = variant || w.ProbBest > 1-0.005/float64(len(winners))
+						for f := range c.design {
+							now = now || trained.LevelChance(s, w.Cell, w.Variant, f) > 1-0.005/float64(len(winners)*len(c.design))
+						}
+					}
+					level = level || now
+				}
+				for n, is := range map[*int]bool{&byVariant: variant, &byLevel: level, &atEnd: now} {
+					if is {
+						*n++
+					}
+				}
+			}
+			t.Logf("%+v: a sure variant at some look in %d of %d, a sure level in %d, at the last look in %d", c, byVariant, *levelRuns, byLevel, atEnd)
+			if c.wrong == c.right && byLevel > 1+*levelRuns/10 || c.right > 2*c.wrong && atEnd < *levelRuns {
+				t.Errorf("%+v: got a sure level in %d of %d, at the last look in %d", c, byLevel, *levelRuns, atEnd)
+			}
+		})
+	}
+}

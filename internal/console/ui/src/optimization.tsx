@@ -25,8 +25,8 @@ export function Optimization({ id }: { id: string }) {
   if (!o) return optimization.error ? <Problem error={optimization.error} again={optimization.again} /> : <Waiting />;
   const verdict = r && finding(o, r), numeric = o.training_data_config.reward.type === "numeric";
   // Of equal variants one leads too, and the shares of the factors always add up to all.
-  const w = r?.winner, groups: any[] = w?.contexts ?? [], sure = groups.filter((c) => c.prob_best > 1 - 0.005 / groups.length);
-  const byGroup = !!w && !w.variant_number && (!w.warning || new Set(sure.map((c) => c.variant_number)).size > 1);
+  const w = r?.winner, groups: any[] = w?.contexts ?? [], sure = groups.flatMap((c) => Object.entries(sureLevels(r, c)));
+  const byGroup = !!w && !w.variant_number && (!w.warning || sure.some(([factor, level]) => sure.some(([f, l]) => f === factor && l !== level)));
   const differ = !!o.summary && !!r && (verdict.decided || byGroup || sure.length > 0 || apart(r.variants.filter((v: any) => v.expected_reward_mean != null).map(expected)));
   const best = differ && w && !w.warning ? r.variants.find((v: any) => v.number === w.variant_number) : undefined;
   const doubted = w?.days_warning ? "some days put the winner in doubt" : w?.visits_warning ? "per visitor another one may be best" : doubts[w?.reason]?.note ?? "";
@@ -51,6 +51,14 @@ export function Optimization({ id }: { id: string }) {
       {differ && Object.keys(r.factor_importance ?? {}).length > 1 && <section><h2>What makes the difference</h2><p>{list(Object.entries<number>(r.factor_importance).sort((a, b) => b[1] - a[1]).map(([name, part]) => `${field(name)} ${pct(part)}`))}</p></section>}
     </div>
   );
+}
+
+/** The levels of a group's winner that are shown to be best, allowing for the number of groups and factors.
+ *  With a factor that has no effect, no whole variant ever is. */
+function sureLevels(results: any, group: any): Record<string, unknown> {
+  const levels = Object.entries(results.variants.find((v: any) => v.number === group.variant_number)?.variant ?? {});
+  const least = 1 - 0.005 / (results.winner.contexts.length * levels.length);
+  return Object.fromEntries(levels.filter(([factor]) => (group.level_prob_best?.[factor] ?? group.prob_best) > least));
 }
 
 const expected = (v: any) => ({ mean: v.expected_reward_mean, lower: v.expected_reward_lo, upper: v.expected_reward_hi });
@@ -152,9 +160,9 @@ function Sides({ days, numeric }: { days: any[]; numeric: boolean }) {
 function Groups({ results }: { results: any }) {
   return (
     <section><h2>Winners by group</h2><Scroll label="Winners by group"><table>
-      <thead><tr><th scope="col">Group</th><th scope="col" class="n">Of the visits</th><th scope="col">Winner</th><th scope="col" class="n">Chance to be best</th></tr></thead>
+      <thead><tr><th scope="col">Group</th><th scope="col" class="n">Of the visits</th><th scope="col">Winner</th><th scope="col" class="n">Chance to be best</th><th scope="col">Shown to be best</th></tr></thead>
       <tbody>{results.winner.contexts.map((c: any) => (
-        <tr><th scope="row">{describe(c.context) || "unknown"}</th><td class="n">{pct(c.share)}</td><td>{named(results, c.variant_number)}</td><td class="n">{pct(c.prob_best)}</td></tr>
+        <tr><th scope="row">{describe(c.context) || "unknown"}</th><td class="n">{pct(c.share)}</td><td>{named(results, c.variant_number)}</td><td class="n">{pct(c.prob_best)}</td><td>{describe(sureLevels(results, c)) || "–"}</td></tr>
       ))}</tbody>
     </table></Scroll></section>
   );

@@ -286,6 +286,7 @@ visit("an editor trains, pauses, restores, forgets and deletes", { role: "editor
   await page.go(`models/${shop.logistic.id}`);
   await button(page, "Train").click();
   await page.getByText(/^trained, AUC/).waitFor();
+  await page.getByRole("row", { name: /^1 its creation/ }).waitFor();
   await button(page, "Restore version 2").click();
   await page.getByRole("dialog").getByRole("button", { name: "Restore version 2" }).click();
   await page.getByText("a restore").first().waitFor();

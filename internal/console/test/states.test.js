@@ -276,7 +276,7 @@ state("answers that are lost in a sale make no winner, and a winner with more an
   assert.doesNotMatch(await says(`tests/${id}`, /New had 400 answers then, and Old 0\./), /is better|Make New/);
   await Promise.all([answer(0, 2, 800, 8), answer(1, 2, 400, 50)]);
   await page.reload();
-  await says("", /New is better/, /more than its share of the answers/);
+  await says("", /New is better/, /more than its share of the answers/, /A click is a yes/);
 });
 
 state("the winner of an ended test waits until it is the champion", async ({ page, api, says }) => {

@@ -181,6 +181,7 @@ function Evidence({ model, path }: { model: any; path: string }) {
   );
 }
 
+/** The entry of version 1 has the reason and the time of the change that replaced it. */
 const reasons: Record<string, string> = { train: "a training", reset: "a reset", evolve: "an upgrade", restore: "a restore" };
 
 function Versions({ model, path }: { model: any; path: string }) {
@@ -193,7 +194,7 @@ function Versions({ model, path }: { model: any; path: string }) {
       <Scroll label="Versions"><table>
         <thead><tr><th scope="col">Version</th><th scope="col">Made by</th><th scope="col" class="n wide">Answers</th><th scope="col" class="n">AUC</th><th scope="col" class="n wide">To now</th><ActionsHead needs="editor" /></tr></thead>
         <tbody>{[...model.versions].sort((a: any, b: any) => b.version - a.version).map((v: any) => (
-          <tr><th scope="row">{v.version}</th><td class="quiet">{reasons[v.reason] ?? v.reason}, <When at={v.createdAt} /></td><td class="n wide">{num(v.trainingSamples)}</td><td class="n">{auc(v.metrics?.auc)}</td>
+          <tr><th scope="row">{v.version}</th><td class="quiet">{v.version === 1 ? "its creation" : reasons[v.reason] ?? v.reason}, <When at={v.version === 1 ? model.createdAt : v.createdAt} /></td><td class="n wide">{num(v.trainingSamples)}</td><td class="n">{auc(v.metrics?.auc)}</td>
             <td class="n wide quiet">{now != null && v.metrics?.auc != null ? signed(v.metrics.auc - now, 2) : "–"}</td>
             <td class="n">{v.version === model.version ? <span class="quiet">in service</span> : <Act inRow needs="editor" label={`Restore version ${v.version}`} onClick={() => setAsked(v)}>Restore</Act>}</td></tr>
         ))}</tbody>

@@ -108,7 +108,7 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
           );
         })}</tbody>
       </table>
-      {!valued && !results.variants.some((v: any) => v.late?.value) && <p class="quiet">If your application ranks offers by value, a variant with fewer yeses may earn more. Send a conversionValue with each yes to compare that.</p>}
+      {!valued && !results.variants.some((v: any) => v.late?.value) && <p class="quiet">A click is a yes here, just like a purchase. If yeses differ in value, a variant with fewer yeses may earn more. Send a conversionValue with each yes to compare that.</p>}
       {withoutValues(results, names) && <p class="quiet">{withoutValues(results, names)}</p>}
       {late && <p class="quiet">Late answers came after the reward window. They are in no other column, and more may still come.</p>}
       {results.variants.some((v: any) => v.excess > 0) && <p class="quiet">Answers are left out where a few customers answer far more often than the others, so that they do not decide the test. The figures by day have all answers.</p>}

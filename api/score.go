@@ -35,7 +35,7 @@ type Scored struct {
 	DecisionID string   `json:"decisionId"` // the request's, or that of a logged decision
 	Propensity *float64 `json:"propensity"` // bandits: probability of this choice
 	Expected   *float64 `json:"expected"`   // contextual_bandit: the success rate, of which Score is a draw
-	Degraded   bool     `json:"degraded"`   // external_endpoint: the score is the fallback
+	Degraded   bool     `json:"degraded"`   // external_endpoint: the score is the fallback, or was clamped
 	Adapted
 	Explanations []Explanation `json:"explanations"`
 	Missing      []string      `json:"missing"` // inputs of the model that the request does not have
@@ -98,7 +98,7 @@ type Ranking struct {
 	Scores     []OfferScore `json:"scores"`
 	// Undistinguished: no input of the model tells the offers apart.
 	Undistinguished bool `json:"undistinguished"`
-	Degraded        bool `json:"degraded"` // external_endpoint: a score is the fallback
+	Degraded        bool `json:"degraded"` // external_endpoint: a score is the fallback, or was clamped
 	// Missing are the model's inputs that the request does not have, with OfferSet.Explain.
 	Missing []string `json:"missing"`
 	// Unknown are those with a value that the model does not know, for at least one offer.
@@ -121,7 +121,7 @@ type OfferScore struct {
 	Reasons             []Explanation        `json:"reasons"`             // the same: what tells the offer from the others
 	InteractionFeatures *InteractionFeatures `json:"interactionFeatures"` // nil: no history
 	Baseline            *float64             `json:"baseline"`            // where the explanations start
-	Degraded            bool                 `json:"degraded"`            // external_endpoint: the score is the fallback
+	Degraded            bool                 `json:"degraded"`            // external_endpoint: the score is the fallback, or was clamped
 	Adapted
 }
 

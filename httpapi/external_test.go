@@ -113,7 +113,7 @@ func TestExternalEndpoint(t *testing.T) {
 	}
 	a.must(200, post, path+"/score-offer-set", a.viewer,
 		`{"customerId":"c1","offers":[{"id":"low"},{"id":"new","name":"N","attributes":{"price":3}},{"id":"beyond"},{"id":"high"}]}`).into(t, &set)
-	if got, want := fmt.Sprint(set), "{true [{beyond 1 false} {high 0.8 false} {new 0.4 true} {low 0.2 false}]}"; got != want {
+	if got, want := fmt.Sprint(set), "{true [{beyond 1 true} {high 0.8 false} {new 0.4 true} {low 0.2 false}]}"; got != want {
 		t.Errorf("ranking = %s, want %s", got, want)
 	}
 	if n := x.queries.Load(); n != 1 {

@@ -6248,7 +6248,7 @@ components:
         rawScore: {type: number, format: double, description: points of a scorecard}
         rawMargin: {type: number, format: double, description: margin of a tree ensemble}
         baseline: {type: number, format: double, description: "with explanations other than a bandit's: where they start; with all contributions it adds up to the log-odds of the score (of modelScore, where there is one), of a tree ensemble to rawMargin, of a scorecard to rawScore before its bounds"}
-        degraded: {type: boolean, description: "external_endpoint: true when the score is the fallback, because the endpoint gave none"}
+        degraded: {type: boolean, description: "external_endpoint: true when the score is the fallback, because the endpoint gave none, or was clamped from more than 0.01 outside 0 to 1"}
         source: {type: string, enum: [offer, offer_shrunk, category, global, default, blend], description: "learningConfig.adaptive ladder or blend: what the score is made of, where it is not the model's own"}
         modelScore: {type: number, format: double, description: "the model's own score, where evidence adapted it"}
         offerId: {type: string, description: the offer that a bandit scored or chose}
@@ -6309,7 +6309,7 @@ components:
         expected: {type: number, format: double, minimum: 0, maximum: 1, description: "of a bandit, the expected success rate, of which the score is a draw, except in a contextual_bandit's trial of a cheap offer; where several offers of a ranking are shown, it is near the rate of the whole page and too high for one offer"}
         propensity: {type: number, format: double, minimum: 0, maximum: 1, description: "of a bandit, the probability that the offer is first"}
         expectedValue: {type: number, format: double, minimum: 0, description: "with values: the expected success rate × the value"}
-        degraded: {type: boolean, description: "external_endpoint: true when the score is the fallback, because the endpoint gave none"}
+        degraded: {type: boolean, description: "external_endpoint: true when the score is the fallback, because the endpoint gave none, or was clamped from more than 0.01 outside 0 to 1"}
         source: {type: string, enum: [offer, offer_shrunk, category, global, default, blend], description: "learningConfig.adaptive ladder or blend: what the score is made of, where it is not the model's own"}
         modelScore: {type: number, format: double, description: "the model's own score, where evidence adapted it"}
         interactionFeatures: {$ref: "#/components/schemas/InteractionFeatures"}
@@ -6393,7 +6393,7 @@ components:
         confidence: {type: number, format: double}
         rawScore: {type: number, format: double}
         rawMargin: {type: number, format: double}
-        degraded: {type: boolean, description: "external_endpoint: true when the score is the fallback, because the endpoint gave none"}
+        degraded: {type: boolean, description: "external_endpoint: true when the score is the fallback, because the endpoint gave none, or was clamped from more than 0.01 outside 0 to 1"}
         source: {type: string, enum: [offer, offer_shrunk, category, global, default, blend], description: "learningConfig.adaptive ladder or blend: what the score is made of, where it is not the model's own"}
         modelScore: {type: number, format: double, description: "the model's own score, where evidence adapted it"}
         expected: {type: number, format: double, minimum: 0, maximum: 1, description: contextual_bandit}

@@ -21,7 +21,7 @@
 //	              history is the customer's with the offer
 //	choice        an offerId of these; null where the engine did not choose
 //	propensity    with which the choice was chosen; null where that is not known
-//	degraded      true where an endpoint did not answer
+//	degraded      true where an endpoint gave no score, or one outside 0 to 1
 //
 // An outcome:
 //

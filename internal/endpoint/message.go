@@ -64,7 +64,7 @@ func attributes(row decision.Row) map[string]any {
 	return out
 }
 
-// decodeScores reads the scores of the candidates from an answer. A candidate
+// decodeScores reads the scores of the candidates from an answer, not clamped. A candidate
 // that the answer leaves out, or whose score is no finite number, has the
 // fallback; of several scores for one the first counts. Without candidates the
 // first element is the customer's score, whatever offer it names.
@@ -153,11 +153,11 @@ func unquote(raw []byte) (text []byte, ok bool) {
 	return []byte(s), err == nil
 }
 
-// number reads a finite number and brings it into [0, 1].
+// number reads a finite number.
 func number(raw json.RawMessage) (float64, bool) {
 	var v *float64
 	if json.Unmarshal(raw, &v) != nil || v == nil {
 		return 0, false
 	}
-	return min(max(*v, 0), 1), true
+	return *v, true
 }

@@ -64,7 +64,7 @@ type Candidate struct {
 }
 
 // Score is the score of one candidate, in [0, 1]. Degraded means that it is the
-// fallback, because the endpoint gave none.
+// fallback, because the endpoint gave none, or that it was clamped from far outside.
 type Score struct {
 	Value    float64
 	Degraded bool
@@ -76,7 +76,13 @@ type Answer struct {
 	Scores   []Score
 	Degraded bool  // any of them is
 	Err      error // why, for the log; a decision.Error with a reason of this package
+	// Outside is a score as the endpoint gave it, if that made it degraded; else 0.
+	Outside float64
 }
+
+// clampTolerance is how far outside [0, 1] a score may be without being degraded. A service with
+// another scale is further off: its best offers would all tie at 1.
+const clampTolerance = 0.01
 
 // Score asks the endpoint. It always answers: whatever the endpoint does not say,
 // or not in time, or not in the configured shape, is the fallback score.
@@ -135,11 +141,21 @@ func (s *Scorer) ask(ctx context.Context, c *external.Config, q *Query) Answer {
 	if err != nil {
 		return degraded(c, q, failure(ReasonAnswer, "the endpoint's answer has not the configured shape", err))
 	}
+	return answerOf(scores)
+}
+
+// answerOf clamps the scores that an endpoint gave, and says what is wrong with them.
+func answerOf(scores []Score) Answer {
 	answer := Answer{Scores: scores}
 	useful := false
-	for _, s := range scores {
+	for i := range scores {
+		s := &scores[i]
+		useful = useful || !s.Degraded // also outside: the endpoint works, and the breaker stays closed
+		if s.Value < -clampTolerance || s.Value > 1+clampTolerance {
+			s.Degraded, answer.Outside = true, s.Value
+		}
+		s.Value = min(max(s.Value, 0), 1)
 		answer.Degraded = answer.Degraded || s.Degraded
-		useful = useful || !s.Degraded
 	}
 	if !useful {
 		answer.Err = failure(ReasonAnswer, "the endpoint's answer has none of the scores asked for", nil)

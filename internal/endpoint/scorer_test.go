@@ -84,7 +84,8 @@ func TestAnswers(t *testing.T) {
 	}{
 		{"both", "", 200, `{"scores":[{"offerId":"b","score":0.2},{"offerId":"a","score":0.9}]}`, []Score{{Value: 0.9}, {Value: 0.2}}, ""},
 		{"other success", "", 201, `{"scores":[{"offerId":"b","score":0.2},{"offerId":"a","score":0.9}]}`, []Score{{Value: 0.9}, {Value: 0.2}}, ""},
-		{"clamped", "", 200, `{"scores":[{"offerId":"b","score":-3},{"offerId":"a","score":1e300}]}`, []Score{{Value: 1}, {Value: 0}}, ""},
+		{"clamped", "", 200, `{"scores":[{"offerId":"b","score":-3},{"offerId":"a","score":1e300}]}`, []Score{{Value: 1, Degraded: true}, {Value: 0, Degraded: true}}, ""},
+		{"rounded", "", 200, `{"scores":[{"offerId":"b","score":-0.004},{"offerId":"a","score":1.004}]}`, []Score{{Value: 1}, {Value: 0}}, ""},
 		{"one missing", "", 200, `{"scores":[{"offerId":"b","score":0.2}]}`, []Score{fallback, {Value: 0.2}}, ""},
 		{"the first of two", "", 200, `{"scores":[{"offerId":"b","score":0.2},{"offerId":"b","score":0.3},{"offerId":"a","score":0}]}`, []Score{{Value: 0}, {Value: 0.2}}, ""},
 		{"unknown offers", "", 200, `{"scores":[{"offerId":"z","score":1},{"offerId":"b","score":0.2}]}`, []Score{fallback, {Value: 0.2}}, ""},
@@ -275,8 +276,8 @@ func FuzzDecodeScores(f *testing.F) {
 			if len(scores) != max(len(q.Candidates), 1) {
 				t.Fatalf("%d scores for %d candidates", len(scores), len(q.Candidates))
 			}
-			for _, s := range scores {
-				if !(s.Value >= 0 && s.Value <= 1) || (s.Degraded && s.Value != c.Fallback) {
+			for _, s := range answerOf(scores).Scores {
+				if !(s.Value >= 0 && s.Value <= 1) || (s.Degraded && !slices.Contains([]float64{c.Fallback, 0, 1}, s.Value)) {
 					t.Fatalf("score = %+v", s)
 				}
 			}

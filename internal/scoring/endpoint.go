@@ -21,7 +21,7 @@ type Endpoints struct {
 	scorer   *endpoint.Scorer
 	log      zerolog.Logger
 	asked    atomic.Uint64 // queries
-	degraded atomic.Uint64 // of these, answered with a fallback for at least one score
+	degraded atomic.Uint64 // of these, with at least one degraded score
 }
 
 // An endpoint that is down fails every score of its model: of these failures so
@@ -46,8 +46,12 @@ func (e *Endpoints) score(ctx context.Context, view learn.View, q *endpoint.Quer
 	e.asked.Add(1)
 	if a.Degraded {
 		e.degraded.Add(1)
-		e.log.Warn().Err(a.Err).Str("tenant", q.TenantID).Str("model", q.ModelID).Str("requestId", q.RequestID).Str("traceId", trace.ID(ctx)).
-			Msg("an endpoint gave no score; the answer has the model's fallback")
+		line := e.log.Warn().Err(a.Err).Str("tenant", q.TenantID).Str("model", q.ModelID).Str("requestId", q.RequestID).Str("traceId", trace.ID(ctx))
+		if a.Outside != 0 {
+			line.Float64("score", a.Outside).Msg("an endpoint gave a score outside 0 to 1, which is clamped; it must answer with probabilities")
+		} else {
+			line.Msg("an endpoint gave no score; the answer has the model's fallback")
+		}
 	}
 	return a
 }

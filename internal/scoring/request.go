@@ -110,7 +110,7 @@ type OfferScore struct {
 	Expected      float64 // success rate, where the score is a draw
 	Propensity    float64 // the same: probability of being first
 	HasPropensity bool    // the score is a draw
-	Degraded      bool    // the score is a fallback
+	Degraded      bool    // the score is a fallback, or was clamped
 	// Source says what an adapted score is made of, and Own is the model's own
 	// score then; empty: the score is the model's own.
 	Source     string

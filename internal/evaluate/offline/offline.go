@@ -98,7 +98,7 @@ func warnings(m *registry.Offline, l *logged.Log) (all []string) {
 		warn("%d decisions have outcomes of other offers only and count 0, as on a page with several offers; if the client showed those instead of the first, see --answered", l.OtherOffer)
 	}
 	if l.Degraded > 0 {
-		warn("%d decisions were made by a fallback, as the model's endpoint did not answer", l.Degraded)
+		warn("%d decisions were degraded: the model's endpoint gave no score, or one outside 0 to 1", l.Degraded)
 	}
 	return all
 }

@@ -113,7 +113,7 @@ export function One({ model, offers, fields = [], real, past, round, as, tell }:
 /** Where a ranking may differ from the one that the application gets. */
 const Limits = ({ ranking, valued }: { ranking: any; valued: boolean }) => (
   <div class="why">
-    {ranking.degraded && <p class="problem">The endpoint gave no score for some offers. They have the fallback.</p>}
+    {ranking.degraded && <p class="problem">For some offers the endpoint gave no score, or one outside 0 to 1. They have the fallback, or 0 or 1.</p>}
     {ranking.missing?.length > 0 && <p>Scored without {list(ranking.missing.map(field))}, which the model also uses.</p>}
     {ranking.unknown?.length > 0 && <p>The model does not know a value of {list(ranking.unknown.map(field))}: it is new or rare, or a number was sent as text.</p>}
     <p class="quiet">These are at most {mostOffers} offers of recent outcomes, with the attributes that they had there; your application may send others.{ranking.scores[0].propensity != null && " A bandit also tries offers that are not first."}</p>

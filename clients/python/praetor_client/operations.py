@@ -26,6 +26,7 @@ JSON = dict[str, Any]
 MODELS = "/api/v1/algorithm-models"
 ROWS_OF_A_BATCH = 10_000
 OUTCOMES_OF_A_REQUEST = 1_000
+FEW_DEGRADED = 0.01  # the share of rows that compare may leave out
 ROWS_EXPLAINED = 30  # to find the inputs that a model cannot use
 # The members that the API takes as text, and those that it takes as attributes.
 IDS = frozenset(("id", "customerId", "offerId", "categoryId", "channelId", "anonymous_id"))
@@ -275,11 +276,18 @@ def score_frame(
     a model that was trained elsewhere knows the offer by that name, and others ignore it.
 
     It warns of a model that needs offers or columns that the frame lacks, or does not know most values of a column.
+    It also warns of rows for which an external_endpoint gave no usable score; the column `degraded` is true for them.
     """
     columns = Columns.of(customer, offer, offer_attributes)
     if offer is not None and offer not in (OFFER, *columns.offer_attributes):
         columns = Columns(customer, offer, [*columns.offer_attributes, offer])
     scores = yield from _scores(session, model, frame, columns)
+    if "degraded" in scores:
+        warnings.warn(
+            f"{model} has the fallback or a clamped score in {scores['degraded'].count()} of {len(scores)} rows: its endpoint failed, "
+            "scored outside 0 to 1, or took more than the 30 s of a batch; the engine's log says which. For a slow one, score fewer rows at a time",
+            stacklevel=2,
+        )
     for problem in (yield from _unusable_inputs(session, model, frame, columns)):
         warnings.warn(f"{model} {problem}", stacklevel=2)
     return scores
@@ -483,6 +491,7 @@ def compare(
     """AUC, log-loss and Brier score of models on the rows of a DataFrame. The columns and the warnings are as in score_frame.
 
     Bandits are judged by the success rates that they expect; their scores are random draws.
+    An external_endpoint is judged without its degraded rows. If these are more than 1 %, its figures are NaN.
     """
     import pandas as pd
 
@@ -504,7 +513,13 @@ def compare(
                 optimistic = kind == "epsilon_greedy" and bool(((rates.to_numpy() >= 1) & ~success.to_numpy()).any())
             elif kind == "neural_cf" and not customer:
                 warnings.warn(f"{name} knows customers only by their ids, and is judged without them; name their column with customer=", stacklevel=2)
-        table[name] = evaluate(success, rates)
+        own = scores["degraded"].isna().to_numpy() if "degraded" in scores else None
+        if own is None:
+            table[name] = evaluate(success, rates)
+        elif (~own).sum() <= FEW_DEGRADED * len(own):
+            table[name] = evaluate(success[own], rates[own])
+        else:  # the other rows need not be like all rows
+            table[name] = dict.fromkeys(("auc", "log_loss", "brier"), float("nan")) | {"rows": 0}
         if optimistic:
             warnings.warn(f"{name} scores 1 for offers with no failure yet, so that they are tried; that is no rate, and it gets no log-loss or Brier score", stacklevel=2)
             table[name].update(log_loss=float("nan"), brier=float("nan"))

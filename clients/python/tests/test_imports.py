@@ -199,3 +199,27 @@ def test_any_text_names_an_import(client: Client) -> None:
     key = f"calls März {uuid4().hex}"
     assert [client.record(pd.DataFrame({"x": range(3), "y": True}), "y", key=key) for _ in range(2)] == [3, 0]
     assert client.undo_import(key)["outcomes"] == 3
+
+
+def test_fallbacks_are_not_judged_as_the_models_scores(client: Client) -> None:
+    key = "m" + uuid4().hex
+    client.create_model(key, "external_endpoint", config={"endpoint": "https://nowhere.invalid/score", "timeoutMs": 100})
+    frame = pd.DataFrame({"a": range(200), "y": [False, True] * 100})
+    with pytest.warns(UserWarning, match="200 of 200 rows"):
+        assert client.score_frame(key, frame).degraded.all()
+    with pytest.warns(UserWarning, match="200 of 200 rows"):
+        table = client.compare([key], frame, "y")
+    assert table.loc[key, ["auc", "log_loss", "brier"]].isna().all() and table.rows[key] == 0
+
+
+def test_compare_leaves_out_a_few_fallbacks() -> None:
+    results = [{"score": 0.5, "degraded": True}] + [{"score": n % 2} for n in range(1, 200)]
+
+    def answer(request: httpx.Request) -> httpx.Response:
+        rows = json.loads(request.content).get("rows", []) if request.content else []
+        return httpx.Response(200, json={"results": results[: len(rows)], "modelType": "external_endpoint"})
+
+    frame = pd.DataFrame({"offerId": "tv", "y": [False, True] * 100})
+    with Client("http://n.test", "key", transport=httpx.MockTransport(answer)) as client, pytest.warns(UserWarning, match="1 of 200 rows"):
+        table = client.compare(["m"], frame, "y")
+    assert (table.brier["m"], table.rows["m"]) == (0, 199)

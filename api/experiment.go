@@ -130,9 +130,22 @@ type VariantResult struct {
 	// ResetAt is when a challenger was reset or restored, if most of its samples are from before. Anytime is
 	// then not conclusive, unless the experiment had ended.
 	ResetAt Time `json:"resetAt,omitzero"`
+	// Endpoint is nil unless the variant's model has an endpoint and has made a decision.
+	Endpoint *EndpointDecisions `json:"endpoint,omitempty"`
+	// DegradedWarning says that there is no verdict, and that degraded decisions of this variant or the
+	// champion could explain or hide a difference.
+	DegradedWarning bool `json:"degradedWarning,omitempty"`
 	// HeldBack says why autoPromote does not promote this challenger now. It is empty without
 	// autoPromote, after the end, and for a winner whose promotion is due.
 	HeldBack []PromotionHold `json:"heldBack,omitempty"`
+}
+
+// EndpointDecisions counts the scores and rankings of a variant whose model is an external_endpoint.
+type EndpointDecisions struct {
+	Decisions uint64 `json:"decisions"`
+	// Degraded are those whose first offer had the fallback score, or a clamped one. Their outcomes
+	// are among the samples, and Anytime is wider by what they may have changed.
+	Degraded uint64 `json:"degraded"`
 }
 
 // PromotionHold is one reason why a challenger is not promoted automatically.
@@ -207,6 +220,8 @@ func (v *VariantResult) Verdict() string {
 		return "too few samples"
 	case v.ResetAt != 0 && rate == 0:
 		return "it was reset or restored"
+	case v.DegradedWarning:
+		return "degraded decisions put it in doubt"
 	case v.InDoubt():
 		return "late answers could change it"
 	case v.DaysWarning != nil:

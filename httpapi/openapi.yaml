@@ -7282,15 +7282,24 @@ components:
         late: {$ref: "#/components/schemas/LateAnswers"}
         daysWarning: {$ref: "#/components/schemas/DaysWarning"}
         resetAt: {type: string, format: date-time, description: "when this challenger was last reset or restored, if most of its samples are of that day or before. `anytime` is then not conclusive, unless the experiment had ended; absent otherwise"}
+        endpoint: {$ref: "#/components/schemas/EndpointDecisions"}
+        degradedWarning: {type: boolean, description: "true if there is no verdict, and 1 % or more of the samples of this variant and the champion may be of degraded decisions. These could explain or hide a difference; absent otherwise"}
         heldBack:
           type: array
           description: "why autoPromote does not promote this challenger now; absent without autoPromote, after the end, and for a winner whose promotion is due"
           items: {$ref: "#/components/schemas/PromotionHold"}
+    EndpointDecisions:
+      type: object
+      description: "the scores and rankings that a variant's external_endpoint model made for its customers; absent if there are none"
+      required: [decisions, degraded]
+      properties:
+        decisions: {type: integer, format: int64}
+        degraded: {type: integer, format: int64, description: "those whose first offer had the fallback score or a clamped one. Their outcomes are among the samples, and `anytime` is wider by what they may have changed"}
     PromotionHold:
       type: object
       required: [reason, message]
       properties:
-        reason: {type: string, enum: [refused, not_active, too_early, split, reset, late_answers, days, undecided, lower_rate, small_uplift, value, auc, other_challenger]}
+        reason: {type: string, enum: [refused, not_active, too_early, split, reset, degraded, late_answers, days, undecided, lower_rate, small_uplift, value, auc, other_challenger]}
         message: {type: string, description: "the same in plain words, with its figures"}
     DaysWarning:
       type: object

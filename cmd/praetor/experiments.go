@@ -173,6 +173,10 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 	}
 	var samples, open, excess uint64
 	for _, v := range r.Variants {
+		if e := v.Endpoint; e != nil && e.Degraded > 0 {
+			fmt.Fprintf(w, "\ndegraded     %s: %d of %d decisions (%.1f %%) had the fallback or a clamped score, so DIFFERENCE is wider; the log says why\n",
+				v.Variant, e.Degraded, e.Decisions, 100*float64(e.Degraded)/float64(e.Decisions))
+		}
 		if v.DaysWarning != nil {
 			fmt.Fprintf(w, "\ndays         %s\n", v.DaysWarning)
 		}
@@ -209,11 +213,19 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 	}
 	fmt.Fprintf(w, "\nscores of the same requests on this node, %v of them:\n", r.Shadow.Share)
 	rows = rows[:0]
+	noBase := slices.ContainsFunc(r.Shadow.Models, func(m api.ShadowModel) bool { return m.Variant == "__champion__" && m.Samples == 0 })
 	for _, m := range r.Shadow.Models {
-		rows = append(rows, []string{
+		row := []string{
 			m.Variant, strconv.FormatUint(m.Samples, 10), fmt.Sprintf("%.4f", m.Mean), fmt.Sprintf("%.4f", m.StdDev),
 			fmt.Sprintf("%+.4f", m.MeanDifference), fmt.Sprintf("%.4f", m.MeanAbsDifference), fmt.Sprintf("%.4f", m.PSI),
-		})
+		}
+		if m.Samples == 0 { // as of every external_endpoint
+			row[2], row[3] = "–", "–"
+		}
+		if m.Samples == 0 || noBase {
+			row[4], row[5], row[6] = "–", "–", "–"
+		}
+		rows = append(rows, row)
 	}
 	return printTable(w, []string{"VARIANT", "REQUESTS", "MEAN", "SD", "DIFFERENCE", "ABSOLUTE", "PSI"}, rows)
 }

@@ -83,3 +83,24 @@ func TestResultsWithoutSamplesSayWhatCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestResultsNameDegradedDecisions(t *testing.T) {
+	var out strings.Builder
+	variants := []api.VariantResult{{Variant: "__champion__", Endpoint: &api.EndpointDecisions{Decisions: 1000, Degraded: 703}}, {Variant: "next", DegradedWarning: true}}
+	err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Variants: variants})
+	for _, want := range []string{"__champion__: 703 of 1000 decisions (70.3 %)", "degraded decisions put it in doubt"} {
+		if err != nil || !strings.Contains(out.String(), want) {
+			t.Errorf("got %q, %v, want %q", out.String(), err, want)
+		}
+	}
+}
+
+// An external_endpoint gives no shadow scores, so nothing can be compared with it.
+func TestResultsShowNoFiguresOfMissingShadowScores(t *testing.T) {
+	var out strings.Builder
+	models := []api.ShadowModel{{Variant: "__champion__"}, {Variant: "next", Samples: 9, Mean: 0.2, StdDev: 0.1}}
+	err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Shadow: api.ShadowResults{Models: models}})
+	if got, want := strings.Join(strings.Fields(out.String()), " "), "__champion__ 0 – – – – – next 9 0.2000 0.1000 – – –"; err != nil || !strings.Contains(got, want) {
+		t.Errorf("got %q, %v, want %q", got, err, want)
+	}
+}

@@ -94,6 +94,7 @@ type formerSplit struct {
 type tally struct {
 	variant string
 	*experiment.Tally
+	decisions experiment.Decisions
 }
 
 // sticky is how long a customer keeps a variant, in milliseconds.
@@ -255,7 +256,7 @@ func (c *Catalogue) UpdateExperiment(tenantID, id string, fields json.RawMessage
 		t.resplit(x, old, at)
 		if c.settings.Level >= levelRecount {
 			for i := range x.tallies {
-				x.tallies[i].Tally = &experiment.Tally{}
+				x.tallies[i] = tally{variant: x.tallies[i].variant, Tally: &experiment.Tally{}}
 			}
 			x.recountFrom(at, x.customers.Clone())
 		}
@@ -381,7 +382,7 @@ func (x *experimentRecord) prepare() {
 		if had := slices.IndexFunc(x.tallies, func(t tally) bool { return t.variant == name }); had >= 0 {
 			tallies[i] = x.tallies[had]
 		} else {
-			tallies[i] = tally{name, &experiment.Tally{}}
+			tallies[i] = tally{variant: name, Tally: &experiment.Tally{}}
 		}
 	}
 	x.tallies = tallies
@@ -421,11 +422,15 @@ func (x *experimentRecord) keep(keeps []experiment.Keep, at decision.Time) {
 
 // AssignCustomers notes that a node assigned customers, given by their hashes, by
 // a revision of the split. Those of an earlier one keep what they got there. An
-// experiment that does not run any more ignores them.
-func (c *Catalogue) AssignCustomers(tenantID, id string, revision uint64, hashes []uint64, at decision.Time) {
+// experiment that does not run any more ignores them. The decisions are of the split's variants, and
+// count only for the present one.
+func (c *Catalogue) AssignCustomers(tenantID, id string, revision uint64, hashes []uint64, at decision.Time, decisions ...experiment.Decisions) {
 	_, x, err := c.findExperiment(tenantID, id)
 	if err != nil || !x.running() {
 		return
+	}
+	if revision == x.revision {
+		x.addDecisions(decisions)
 	}
 	fresh := hashes[:0:0]
 	for _, h := range hashes {
@@ -439,6 +444,13 @@ func (c *Catalogue) AssignCustomers(tenantID, id string, revision uint64, hashes
 	i := slices.IndexFunc(x.earlier, func(f formerSplit) bool { return f.Revision == revision })
 	if i >= 0 && len(fresh) > 0 {
 		x.keep(experiment.Carry(x.earlier[i].plan(), x.plan, fresh, int64(at)), at)
+	}
+}
+
+// addDecisions adds to the decisions of each variant.
+func (x *experimentRecord) addDecisions(decisions []experiment.Decisions) {
+	for i := range min(len(decisions), len(x.tallies)) {
+		x.tallies[i].decisions = x.tallies[i].decisions.Plus(decisions[i])
 	}
 }
 
@@ -576,7 +588,7 @@ func (x *experimentRecord) results(at decision.Time) experiment.Results {
 	}
 	counts := experiment.Counts(int64(at), tallies...)
 	for i, n := range plan.Assigned(x.customers) {
-		counts[i].Assigned = n
+		counts[i].Assigned, counts[i].Decisions = n, x.tallies[i].decisions
 	}
 	r := plan.Evaluate(counts)
 	if x.recount != nil {

@@ -43,6 +43,8 @@ type experimentDocument struct {
 	ClientIDs  bool          `json:"clientIds,omitempty"`
 
 	RecountedAt decision.Time `json:"recountedAt,omitempty"`
+
+	Decisions []experiment.Decisions `json:"decisions,omitempty"` // of the tallies, if one has any
 }
 
 // capturedExperiment is an experiment as of one log index.
@@ -92,6 +94,11 @@ func (x *experimentRecord) capture() capturedExperiment {
 	}
 	if valued {
 		d.Values = values
+	}
+	if slices.ContainsFunc(x.tallies, func(t tally) bool { return t.decisions != experiment.Decisions{} }) {
+		for _, t := range x.tallies {
+			d.Decisions = append(d.Decisions, t.decisions)
+		}
 	}
 	var before experiment.CustomersCapture
 	if x.recount != nil {
@@ -168,7 +175,7 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 	}
 	var tallies []tally
 	for _, variant := range d.Variants {
-		tallies = append(tallies, tally{variant, experiment.ReadTally(r)})
+		tallies = append(tallies, tally{variant: variant, Tally: experiment.ReadTally(r)})
 	}
 	if err := cmp.Or(readEach(tallies, d.Open, tally.ReadOpen), readEach(tallies, d.Values, tally.ReadValues), readEach(tallies, d.Late, tally.ReadLate),
 		readEach(tallies, d.Imports, tally.ReadImports)); err != nil {
@@ -207,6 +214,7 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 	if x.running() && t.lacks(&x.Definition) {
 		return fmt.Errorf("experiment %q is %s without all its models", x.ID, x.Status)
 	}
+	x.addDecisions(d.Decisions)
 	x.prepare()
 	if before != nil {
 		x.recountFrom(d.RecountedAt, before)

@@ -27,12 +27,18 @@ type ExperimentRef struct {
 	ID string `json:"id"`
 }
 
+// LevelDegraded is the level from which experiments count the degraded decisions of endpoints.
+const LevelDegraded = 16
+
 // AssignCustomers replicates whom a node assigned in an experiment.
 type AssignCustomers struct {
 	ID       string `json:"id"`
 	Revision uint64 `json:"revision"` // of the split that assigned them
 	// Customers are their hashes as package experiment writes them.
 	Customers []byte `json:"customers"`
+	// Decisions are those that models with endpoints made since the node's last command, for each
+	// variant of the split.
+	Decisions []experiment.Decisions `json:"decisions,omitempty" since:"16"`
 }
 
 // PromoteChallenger asks the registry to promote the challenger of an experiment

@@ -90,6 +90,8 @@ func verdictHolds(h holds, r *Results, v *VariantResult) holds {
 		return h.and("split", "the counts are of several splits; change the split to count again")
 	case v.ResetAt != 0:
 		return h.and("reset", "it was reset or restored after most of its samples; start a new experiment")
+	case v.DegradedWarning:
+		return h.and("degraded", "degraded decisions of an endpoint could explain or hide a difference; repair the endpoint, then let the experiment run on or start a new one")
 	case v.InDoubt():
 		return h.and("late_answers", "late answers could change the verdict; make the reward window longer, and start a new experiment")
 	case v.DaysWarning != nil:
@@ -102,6 +104,8 @@ func verdictHolds(h holds, r *Results, v *VariantResult) holds {
 		return h.and("lower_rate", "its rate is lower than the champion's")
 	case v.RelativeUplift != nil && *v.RelativeUplift < minLift-rounding:
 		return h.and("small_uplift", "its rate is %.2f %% above the champion's, and 5 %% are needed", 100**v.RelativeUplift)
+	case r.liftRestsOnDegraded(v):
+		return h.and("degraded", "without the degraded decisions of an endpoint, its rate may be less than 5 %% above the champion's")
 	case v.Value != nil && v.Value.Missing:
 		return h.and("value", "one variant has no conversion values; send them with all successes or with none")
 	case !earnsMore(v):

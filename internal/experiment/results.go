@@ -25,6 +25,8 @@ type Count struct {
 	Open uint64
 	// Excess are the outcomes that do not count, of customers who answered far more often than others.
 	Excess uint64
+	// Decisions are those of a model with an endpoint.
+	Decisions Decisions
 
 	designEffect float64 // of Tally; 0 is 1
 	// The dispersions of the numbers of samples and of positive ones, of Tally; 0 is 1.
@@ -114,6 +116,7 @@ func (p *Plan) Evaluate(counts []Count) Results {
 	if base.late != nil {
 		p.doubt(&results, counts)
 	}
+	results.allowForDegraded()
 	return results
 }
 
@@ -168,7 +171,7 @@ func either(a, b Anytime) Anytime {
 func (c Count) against(base Count, level float64) VariantResult {
 	r := VariantResult{
 		Samples: c.Samples, Positives: c.Positives, Open: c.Open, Excess: c.Excess, Rate: rate(c), InsufficientData: c.Samples < MinSamples,
-		Uplift: rate(c) - rate(base), DesignEffect: c.effect(), Anytime: c.anytime(base, level),
+		Uplift: rate(c) - rate(base), DesignEffect: c.effect(), Anytime: c.anytime(base, level), Endpoint: c.Decisions.shown(),
 	}
 	r.CILower, r.CIUpper = c.interval()
 	r.UpliftLower, r.UpliftUpper = c.upliftInterval(base)

@@ -52,7 +52,7 @@ func applyAssignCustomers(m *Machine, ctx *entryContext, tenant string, c comman
 	if err := r.Close(); err != nil {
 		return Nothing{}, &decision.Error{Kind: decision.KindInternal, Op: "engine.Apply", Msg: "the customers cannot be read", Err: err}
 	}
-	m.Catalogue.AssignCustomers(tenant, c.ID, c.Revision, hashes, ctx.at)
+	m.Catalogue.AssignCustomers(tenant, c.ID, c.Revision, hashes, ctx.at, c.Decisions...)
 	m.refreshExperiments()
 	return Nothing{}, nil
 }
@@ -106,7 +106,7 @@ func (m *Machine) refreshExperiments() {
 // Experiment returns the runtime that there is for the experiment, or a new
 // one that goes on from it.
 func (m *Machine) experiment(x catalogue.ActiveExperiment, old *experiments) *Experiment {
-	rt := &Experiment{Experiment: scoring.Experiment{ActiveExperiment: x}}
+	rt := &Experiment{Experiment: scoring.Experiment{ActiveExperiment: x, Decisions: make(experiment.DecisionCounters, len(x.Plan.Variants))}}
 	models := m.tenants[x.TenantID].models
 	for _, v := range x.Plan.Variants {
 		rt.Models = append(rt.Models, models[v.ModelID])
@@ -124,6 +124,9 @@ func (m *Machine) experiment(x catalogue.ActiveExperiment, old *experiments) *Ex
 		return had
 	}
 	rt.Seen, rt.Shadow = had.Seen, scoring.NewShadowStats(had.Shadow, x.Plan)
+	if had.Revision == x.Revision && len(had.Decisions) == len(rt.Decisions) {
+		rt.Decisions = had.Decisions
+	}
 	if !had.Fresh.Empty() || had.before.Load() != nil {
 		rt.before.Store(had)
 	}

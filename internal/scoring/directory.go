@@ -63,6 +63,8 @@ type Experiment struct {
 	Shadow *ShadowStats
 	Seen   *experiment.Seen // customers whom the other nodes know as assigned, by any split
 	Fresh  experiment.Fresh // those they do not know yet, by this split
+	// Decisions are those of models with endpoints that the other nodes do not know yet.
+	Decisions experiment.DecisionCounters
 }
 
 // champion is the place of the champion among the variants.
@@ -112,6 +114,28 @@ func (s *Service) find(req *Request, a *Answer) error {
 		s.fallbacks.Add(1)
 	}
 	return a.take(x.Models[champion], nil)
+}
+
+// countDecision counts a decision of a model with an endpoint for the customer's variant, if that has
+// the model. The request may name the model: a client may ask for the assignment first.
+func (s *Service) countDecision(req *Request, a *Answer, degraded bool) {
+	t := &a.target
+	if !t.external() || req.CustomerID == "" {
+		return
+	}
+	x := t.running
+	if x == nil {
+		if x = s.config.Directory.Running(t.TenantID, t.Family); x == nil {
+			return
+		}
+	}
+	if to := x.Plan.Assign(req.CustomerID, int64(req.At)); to.Variant.ModelID == t.ID {
+		d := experiment.Decisions{All: 1}
+		if degraded {
+			d.Degraded = 1
+		}
+		x.Decisions.Add(to.Index, d)
+	}
 }
 
 // take makes a model the one that answers.

@@ -101,6 +101,7 @@ func (s *Service) Rank(ctx context.Context, req *Request, a *Answer) error {
 	s.answeredBy(a.target.ModelType).rankings.Add(1)
 	served := s.name(req, a, true)
 	a.countRanking(served, req)
+	s.countDecision(req, a, a.Ranked[0].Degraded)
 	s.logRanking(req, a)
 	s.remember(req, a)
 	if a.target.running != nil && req.Rand != nil {
@@ -142,6 +143,7 @@ func (s *Service) answer(ctx context.Context, route string, serve bool, req *Req
 	served := s.name(req, a, false)
 	if serve {
 		a.count(served, req)
+		s.countDecision(req, a, a.Result.Degraded)
 	}
 	s.log(route, req, a)
 }

@@ -289,6 +289,15 @@ state("the winner of an ended test waits until it is the champion", async ({ pag
   await says("today", /Nothing\. No alert is due/);
 });
 
+state("a test names the decisions that an endpoint did not make", async ({ page, api, says }) => {
+  const { id } = await experiment(api, { Old: 10, New: 40 }, 300), json = await api("GET", `v1/experiments/${id}/results?by=day`);
+  json.variants[0].endpoint = { decisions: 300, degraded: 250 };
+  Object.assign(json.variants[1], { degradedWarning: true, anytime: { lower: -0.1, upper: 0.7, pValue: 1, conclusive: false } });
+  await page.route(`**/${id}/results*`, (r) => r.fulfill({ json }));
+  const text = await says(`tests/${id}`, /Not decided: an endpoint gave no usable score/, /250 of 300 decisions of Old/, /no, an endpoint failed/);
+  assert.doesNotMatch(text, /Make New the champion/);
+});
+
 state("a harmful challenger next to an equal one needs somebody", async ({ page, api, says }) => {
   const { id, ids } = await experiment(api, { Old: 25, Bad: 5, Same: 25 }, 700);
   await api("POST", "v1/respond", { customerId: "one", offerId: "rare", outcome: "dismiss" });

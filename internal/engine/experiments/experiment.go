@@ -171,7 +171,8 @@ func (s *Experiments) Assignment(tenant, id, customerID string, at decision.Time
 // maxReported bounds the customers of one command.
 const maxReported = 1 << 14
 
-// Reporter replicates, through the log, which customers this node assigned.
+// Reporter replicates, through the log, which customers this node assigned, and how many
+// decisions of endpoints were degraded.
 type Reporter struct {
 	*core.Core
 	mu       sync.Mutex            // held while customers are taken and proposed
@@ -248,7 +249,11 @@ func (r *Reporter) unreported(x *machine.Experiment, outcomes []machine.OutcomeI
 }
 
 func (r *Reporter) reportOf(ctx context.Context, x *machine.Experiment) {
-	if x.Fresh.Empty() {
+	var decisions []experiment.Decisions
+	if r.Level() >= command.LevelDegraded {
+		decisions = x.Decisions.Take()
+	}
+	if x.Fresh.Empty() && decisions == nil {
 		return
 	}
 	customers := x.Fresh.Take()
@@ -259,17 +264,20 @@ func (r *Reporter) reportOf(ctx context.Context, x *machine.Experiment) {
 		r.Overflow.Add(uint64(over)) // they cannot be stored
 		customers = customers[:room]
 	}
-	for len(customers) > 0 {
+	for len(customers) > 0 || decisions != nil {
 		some := customers[:min(len(customers), maxReported)]
 		_, _, err := core.Do[machine.Nothing](ctx, r.Core, &command.Header{Kind: command.KindAssignCustomers, Tenant: x.TenantID}, command.AssignCustomers{
-			ID: x.ID, Revision: x.Revision, Customers: experiment.AppendHashes(nil, some),
+			ID: x.ID, Revision: x.Revision, Customers: experiment.AppendHashes(nil, some), Decisions: decisions,
 		})
 		if err != nil {
 			for _, h := range customers {
 				x.Fresh.Push(h) // the next tick tries again; adding a customer twice changes nothing
 			}
+			for i, d := range decisions {
+				x.Decisions.Add(i, d) // if the command was applied after all, both counts have them twice
+			}
 			return
 		}
-		customers = customers[len(some):]
+		customers, decisions = customers[len(some):], nil
 	}
 }

@@ -8,7 +8,7 @@ import { Promote, Undo } from "./model-actions";
 import { stopped } from "./models";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { conclusion, disagreement, ends, isOpen, openTest, resultsOf, takesPart, unused, useNames, variantName, withoutValues } from "./verdict";
+import { conclusion, degraded, disagreement, ends, isOpen, openTest, resultsOf, takesPart, unused, useNames, variantName, withoutValues } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
 export const isOptimization = (id: string): boolean => /^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id);
@@ -103,13 +103,14 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
               {valued && <td class="n strong">{v.samples ? amount(v.value.mean) : "–"}</td>}
               {valued && <td class="n">{v.value.anytime && [v.value.anytime.lower, v.value.anytime.upper].map((end) => (end > 0 ? "+" : "") + amount(end)).join(" to ")}</td>}
               {late && <td class="n">{v.late && <span>{num(v.late.positives)} <small>with them {pct(v.late.rate)}{v.late.mean !== 0 && `, value ${amount(v.late.mean)}`}</small></span>}</td>}
-              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : v.late?.warning ? "no, late answers could change it" : v.resetAt && !a.conclusive ? "no, it was reset or restored" : v.daysWarning ? "no, some days put it in doubt" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
+              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : v.late?.warning ? "no, late answers could change it" : v.resetAt && !a.conclusive ? "no, it was reset or restored" : v.degradedWarning ? "no, an endpoint failed" : v.daysWarning ? "no, some days put it in doubt" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
             </tr>
           );
         })}</tbody>
       </table>
       {!valued && !results.variants.some((v: any) => v.late?.value) && <p class="quiet">A click is a yes here, just like a purchase. If yeses differ in value, a variant with fewer yeses may earn more. Send a conversionValue with each yes to compare that.</p>}
       {withoutValues(results, names) && <p class="quiet">{withoutValues(results, names)}</p>}
+      {degraded(results, names) && <p class="quiet">{degraded(results, names)} Their answers count, and the ranges to the champion are wider for it.</p>}
       {late && <p class="quiet">Late answers came after the reward window. They are in no other column, and more may still come.</p>}
       {results.variants.some((v: any) => v.excess > 0) && <p class="quiet">Answers are left out where a few customers answer far more often than the others, so that they do not decide the test. The figures by day have all answers.</p>}
       {results.countedSince && <p class="quiet">Counted since {day(results.countedSince)}, when the split was changed.</p>}

@@ -100,6 +100,13 @@ export function withoutValues(r: any, names: Map<string, string>): string {
   return named.length ? `No yes of ${list(named)} has a value, so what ${named.length > 1 ? "they earn" : "it earns"} cannot be compared.` : "";
 }
 
+/** Says how many decisions of each variant its endpoint did not make; empty if there are none. */
+export function degraded(r: any, names: Map<string, string>): string {
+  const named = (v: any): string => (v.variant === "__holdout__" ? "the holdout" : names.get(v.modelId) ?? variantName(v.variant));
+  const counts = r.variants.filter((v: any) => v.endpoint?.degraded).map((v: any) => `${num(v.endpoint.degraded)} of ${plural(v.endpoint.decisions, "decision")} of ${named(v)}`);
+  return counts.length ? `The endpoint gave no usable score in ${list(counts)}.` : "";
+}
+
 /** Answers may pause for so many days, as from Friday to Monday. */
 const quietDays = 3;
 
@@ -144,6 +151,12 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
     return {
       answer: `Not decided: ${list(reset.map(name))} ${reset.length > 1 ? "were" : "was"} reset or restored`, decided: false, broken: isOpen(e), harmful: lost.length > 0,
       text: `Most answers are from before that, so they say little about what customers get now.${others(mixed)}${over ? "" : " Start a new test."}`,
+    };
+  }
+  if (challengers.some((v: any) => v.degradedWarning)) {
+    return {
+      answer: "Not decided: an endpoint gave no usable score for some customers", decided: false, broken: isOpen(e), harmful: lost.length > 0,
+      text: `${degraded(r, names)} That could explain or hide a difference.${others(mixed)}${over ? "" : " Repair the endpoint, then let the test run on or start a new one."}`,
     };
   }
   if (turned.length) {

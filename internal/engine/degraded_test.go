@@ -1,0 +1,112 @@
+package engine
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/scoring"
+)
+
+// externalRivals starts a node whose champion has an endpoint that answers as given. Its fallback is 0.
+func externalRivals(t *testing.T, answer string) (n *node, champion, challenger *catalogue.Model) {
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, answer) }))
+	t.Cleanup(service.Close)
+	n = fresh(t, func(c *Config) { c.Endpoints.AllowHTTP, c.Endpoints.Allow = true, []string{"127.0.0.1"} })
+	champion = n.model("old", decision.ExternalEndpoint, "family", `"f"`, "config", fmt.Sprintf(`{"endpoint":%q,"fallbackScore":0}`, service.URL))
+	challenger = n.points("new", "f", 1)
+	n.stand(challenger.ID, decision.RegistryChallenger)
+	n.stand(champion.ID, decision.RegistryChallenger)
+	n.stand(champion.ID, decision.RegistryChampion)
+	return n, champion, challenger
+}
+
+// rankForAll sends a request for each of 20 new customers, and returns how many have the champion.
+func (n *node) rankForAll(x *catalogue.Experiment, req scoring.Request) (ofChampion int) {
+	for i := range 20 {
+		req.CustomerID = fmt.Sprint("c", i)
+		if must(n.Experiments.Assignment(n.tenant, x.ID, req.CustomerID, now())).ModelID == x.ChampionModelID {
+			ofChampion++
+		}
+		n.answer(req)
+	}
+	n.Experiments.Reporter.Report(n.ctx, now())
+	return ofChampion
+}
+
+func (n *node) shownOfChampion(x *catalogue.Experiment) string {
+	return string(must(json.Marshal(n.results(x.ID).Variants[0])))
+}
+
+func TestFallbacksHoldBackAPromotion(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		answer         string
+		byID, degraded bool
+	}{
+		"down":                   {`down`, false, true},
+		"down, and asked by id":  {`down`, true, true},
+		"percent":                {`{"scores":[{"offerId":"a","score":5},{"offerId":"b","score":50}]}`, false, true},
+		"omits what is not best": {`{"scores":[{"offerId":"b","score":0.5}]}`, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n, champion, challenger := externalRivals(t, c.answer)
+			req := scoring.Request{Family: "f", Offers: named("a", "b")}
+			if c.byID {
+				req.Family, req.ModelID = "", champion.ID
+			}
+			n.answer(req) // before the start
+			x := n.won(champion, challenger, "")
+			decisions, degraded := n.rankForAll(x, req), 0
+			if c.degraded {
+				degraded = decisions
+			}
+			req.DryRun = true
+			n.rankForAll(x, req)
+			if got, want := n.shownOfChampion(x), fmt.Sprintf(`"endpoint":{"decisions":%d,"degraded":%d}`, decisions, degraded); !strings.Contains(got, want) {
+				t.Errorf("got %s, want %s", got, want)
+			}
+			tomorrow := now() + 25*oneHour
+			v := n.resultsAt(x.ID, tomorrow).Variants[1]
+			if held := len(v.HeldBack) == 1 && v.HeldBack[0].Reason == "degraded"; held != c.degraded || (v.Verdict() == "better") == c.degraded {
+				t.Errorf("got %q, held back by %+v", v.Verdict(), v.HeldBack)
+			}
+			n.Experiments.PromoteWinners(n.ctx, tomorrow)
+			if got := n.get(challenger.ID).RegistryStatus; (got == decision.RegistryChampion) == c.degraded {
+				t.Errorf("the challenger is %s", got)
+			}
+		})
+	}
+}
+
+// The counts wait for level 16, outlast a snapshot, and start again with the samples.
+func TestTheCountsOfFallbacksAreReplicated(t *testing.T) {
+	t.Parallel()
+	n, champion, challenger := externalRivals(t, `down`)
+	x := n.experiment(definition("e", "active", champion.ID, 50, challenger.ID, 50))
+	n.applyAtLevel(15)
+	req := scoring.Request{Family: "f"}
+	decisions := n.rankForAll(x, req)
+	if got := n.shownOfChampion(x); strings.Contains(got, "endpoint") {
+		t.Errorf("at level 15 got %s, want no counts", got)
+	}
+	n.applyAtLevel(16)
+	n.alter(x.ID, `{"name":"renamed"}`)
+	decisions += n.rankForAll(x, req)
+	n.snapshot()
+	n = n.restart(t)
+	if got, want := n.shownOfChampion(x), fmt.Sprintf(`"degraded":%d}`, decisions); !strings.Contains(got, want) {
+		t.Errorf("after a restart got %s, want %s", got, want)
+	}
+	n.alter(x.ID, `{"holdoutPercent":0,"trafficSplit":{"championPct":40},"challengers":[{"modelId":"`+challenger.ID+`","trafficPct":60}]}`)
+	if got := n.shownOfChampion(x); strings.Contains(got, "endpoint") {
+		t.Errorf("after a change of the split got %s, want no counts", got)
+	}
+}

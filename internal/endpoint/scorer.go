@@ -96,12 +96,13 @@ func (s *Scorer) Score(ctx context.Context, c *external.Config, q *Query) Answer
 	}
 	outcome := Abandoned // also when the call panics, so that a probe is never lost
 	defer func() { b.Done(ticket, outcome) }()
+	late := ctx.Err() != nil // as the rows of a batch whose time is over; no fault of the endpoint
 	answer := s.ask(ctx, c, q)
 	var e *decision.Error
 	switch {
 	case answer.Err == nil:
 		outcome = Succeeded
-	case errors.As(answer.Err, &e) && e.Reason == ReasonCancelled:
+	case late, errors.As(answer.Err, &e) && e.Reason == ReasonCancelled:
 	default:
 		outcome = Failed
 	}

@@ -325,3 +325,19 @@ func TestLargeAnswersTakeTurns(t *testing.T) {
 		t.Errorf("%d turns and %d tenants are left", len(scorer.turns.all), len(scorer.turns.byTenant))
 	}
 }
+
+// The rows that are left when a batch's time is over say nothing about the endpoint.
+func TestACallerWithoutTimeOpensNoBreaker(t *testing.T) {
+	s := serve(t, "127.0.0.1:0", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, `{"scores":[{"score":0.3}]}`) })
+	scorer, c := newScorer(t), config(t, s.URL, "")
+	over, cancel := context.WithDeadline(t.Context(), time.Unix(0, 0))
+	defer cancel()
+	for range 10 {
+		if a := scorer.Score(over, c, query()); !a.Degraded {
+			t.Fatalf("without time got %+v, want the fallback", a)
+		}
+	}
+	if a := scorer.Score(t.Context(), c, query()); a.Degraded {
+		t.Errorf("the next caller got %+v, want the endpoint's score", a)
+	}
+}

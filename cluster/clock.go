@@ -77,10 +77,7 @@ func (n *Node) Now() int64 {
 // ClockWrong reports whether the last majority of clocks that agreed had another time than this node.
 func (n *Node) ClockWrong() bool { return n.clock.outvoted.Load() }
 
-// Steady returns the present time as lifetimes are measured: see Entry.
-func (n *Node) Steady() int64 { return logtime.Moment{At: n.Now(), Steps: n.fsm.Time().Steps}.Steady() }
-
-// LogTime returns the time of the last entry that was applied, and the same as lifetimes are measured.
+// LogTime returns the time of the last entry that was applied, and the same as lifetimes are measured: see Entry.
 func (n *Node) LogTime() (at, steady int64) {
 	m := n.fsm.Time()
 	return m.At, m.Steady()

@@ -78,6 +78,12 @@ func (c *Core) Owner(id string) string {
 // Leads reports whether this node leads the cluster, as far as it knows.
 func (c *Core) Leads() bool { return c.Node.IsLeader() }
 
+// Steady returns the present time as the log measures lifetimes.
+func (c *Core) Steady() decision.Time {
+	at, steady := c.Node.LogTime()
+	return decision.Time(c.Node.Now() - at + steady)
+}
+
 // Stale reports that scores come from the last state: no leader is known, or a full disk stops the log.
 func (c *Core) Stale() bool { return c.Node.Outdated() }
 

@@ -91,7 +91,7 @@ func (w *Outages) note(tenant uint32, now pending.Moment, refused bool) {
 
 // refusedTenants returns the numbers of the tenants whose outcomes this node refuses, while it may take others.
 func (s *Outcomes) refusedTenants() map[uint32]bool {
-	all, steady := map[uint32]bool{}, decision.Time(s.Node.Steady())
+	all, steady := map[uint32]bool{}, s.Steady()
 	for id, t := range s.Machine.Directory.Tenants() {
 		// A tenant that is Arriving has no clients yet.
 		if at := t.At(steady); at == catalogue.Leaving || at == catalogue.Left || at == catalogue.Entering || s.overQuota(id) {

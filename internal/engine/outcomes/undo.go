@@ -74,5 +74,5 @@ func (s *Outcomes) Import(tenant, importID string) (api.ImportStatus, error) {
 	s.Machine.RLock()
 	answers := s.Machine.Answers // a restored snapshot brings others
 	s.Machine.RUnlock()
-	return api.ImportStatus{ImportID: importID, Repeatable: answers.Has(t.Ordinal, t.KeyNumber(), first, decision.Time(s.Node.Steady())+repeatTime)}, nil
+	return api.ImportStatus{ImportID: importID, Repeatable: answers.Has(t.Ordinal, t.KeyNumber(), first, s.Steady()+repeatTime)}, nil
 }

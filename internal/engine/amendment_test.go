@@ -9,8 +9,10 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/engine/monitoring"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
+	"github.com/praetor-engine/praetor/internal/monitor"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
@@ -90,6 +92,11 @@ func TestModelsLearnTheInputsOfTheDecision(t *testing.T) {
 			got := strings.Join(slices.DeleteFunc(metrics.Warnings, func(w string) bool { return strings.Contains(w, "reported answers") }), "\n")
 			if !strings.Contains(got, c.warning) || c.warning == "" && got != "" {
 				t.Errorf("got the warnings %q, want %q", got, c.warning)
+			}
+			monitoring.NewWatcher(s.Monitoring).Look(s.ctx, now())
+			alerts := s.alertsOf(s.tenant, monitoring.AlertFilter{State: monitor.Open, Rule: "input_changed"})
+			if want := strings.HasPrefix(c.warning, "changed"); want != (len(alerts) == 1 && alerts[0].Field == "page") || !want && len(alerts) > 0 {
+				t.Errorf("got the alerts %+v, want one of page: %v", alerts, want)
 			}
 		})
 	}

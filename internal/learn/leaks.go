@@ -83,23 +83,30 @@ func (l *Leaks) Count(o *decision.Outcome, ex *Example) {
 	l.bare = l.bare || len(a.Added) > 0 && len(ex.Offer) == 0 && !slices.ContainsFunc(ex.Row, decided)
 }
 
-// minLeak is how many rows a warning needs.
-const minLeak = 20
+// MinLeak is how many rows a warning needs.
+const MinLeak = 20
 
 // onlySuccesses reports whether at least 98 % of the rows with a field are successes, and chance would
 // have given it to 20 times as many failures.
 func (l *Leaks) onlySuccesses(n *byLabel) bool {
-	return n.yes >= minLeak && 49*n.no <= n.yes && n.yes*l.rows.no/l.rows.yes >= minLeak*max(n.no, 1)
+	return n.yes >= MinLeak && 49*n.no <= n.yes && n.yes*l.rows.no/l.rows.yes >= MinLeak*max(n.no, 1)
 }
 
-// differs reports whether the share of n in one label is at least twice that in the other, and 5
-// standard errors away from it.
-func (l *Leaks) differs(n *byLabel) bool {
-	if l.rows.yes < minLeak || l.rows.no < minLeak || n.yes+n.no < minLeak {
+func (l *Leaks) differs(n *byLabel) bool { return GivesLabelAway(n.yes, l.rows.yes, n.no, l.rows.no) }
+
+// GivesLabelAway judges something that yes of all yeses have, and no of all noes: whether its share in
+// one label is at least twice that in the other, and 5 standard errors away from it.
+func GivesLabelAway(yes, yeses, no, noes float64) bool {
+	if yeses < MinLeak || noes < MinLeak || yes+no < MinLeak {
 		return false
 	}
-	yes, no, all := n.yes/l.rows.yes, n.no/l.rows.no, (n.yes+n.no)/(l.rows.yes+l.rows.no)
-	return max(yes, no) >= 2*min(yes, no) && max(yes, no)*lossShare >= 1 && math.Abs(yes-no) >= 5*math.Sqrt(all*(1-all)*(1/l.rows.yes+1/l.rows.no))
+	p, q, all := yes/yeses, no/noes, (yes+no)/(yeses+noes)
+	return max(p, q) >= 2*min(p, q) && max(p, q)*lossShare >= 1 && math.Abs(p-q) >= 5*math.Sqrt(all*(1-all)*(1/yeses+1/noes))
+}
+
+// LearnsInput reports whether the model learns a weight of a field that a client sends.
+func (s *Spec) LearnsInput(name string) bool {
+	return s.Uses(name) && !slices.Contains(s.InteractionInputs, name) && (s.TakesOffer() || s.OfferApart() && !slices.Contains(OfferFields, name))
 }
 
 // Warnings names the inputs and says what to do.
@@ -109,7 +116,7 @@ func (l *Leaks) Warnings(s *Spec) (all []string) {
 	}
 	warn := func(format string, counts fieldCounts, fits func(*byLabel) bool) {
 		names := slices.DeleteFunc(slices.Sorted(maps.Keys(counts)), func(name string) bool {
-			return !fits(counts[name]) || !s.Uses(name) || slices.Contains(s.InteractionInputs, name) || !s.TakesOffer() && slices.Contains(OfferFields, name)
+			return !fits(counts[name]) || !s.LearnsInput(name)
 		})
 		if len(names) == 0 {
 			return
@@ -125,12 +132,12 @@ func (l *Leaks) Warnings(s *Spec) (all []string) {
 		}
 		all = append(all, fmt.Sprintf(format, fields))
 	}
-	warn("almost only successes have %s; if such a field is not known when you rank, it gives the label away, so the metrics are too good and the scores too low; "+
+	warn("almost only successes have %s; if a field is not known when you rank, it gives the label away, so the metrics are too good and the scores too low; "+
 		"deselect it in predictors and train again", l.present, l.onlySuccesses)
 	warn("outcomes changed the value of %s after the ranking; the outcome's value is learned and gives the label away; "+
-		"send it under another name, and deselect the field in predictors while the history has such outcomes", l.changed, l.differs)
+		"send it under another name, and deselect the field in predictors while the history has these outcomes", l.changed, l.differs)
 	// What only successes add is the checkout's. What failures add too was meant as an input.
 	warn("the training left out %s where only the outcome had it, and not the ranking; if it is known when you rank, send it with the ranking",
-		l.added, func(n *byLabel) bool { return n.no >= minLeak || l.bare && n.yes >= minLeak })
+		l.added, func(n *byLabel) bool { return n.no >= MinLeak || l.bare && n.yes >= MinLeak })
 	return all
 }

@@ -25,6 +25,7 @@ func (m *Machine) countForModel(ctx *entryContext, t *tenantRuntime, o *decision
 	if mr := t.models[o.ModelID]; mr != nil {
 		if positive, ok := monitor.Response(mr.spec, o, m.Catalogue.Settings().Level); ok {
 			m.Monitor.Respond(mr.TenantID, mr.ID, decision.Time(o.At), ctx.at, positive, o.Type == decision.NoResponse)
+			m.Monitor.Changed(mr.TenantID, mr.ID, mr.spec, o, ctx.at, positive)
 			if o.Counted != nil && o.Counted.OfferID != o.OfferID && m.followsImpressions() && !o.Follows(m.Catalogue.ImpressionTypes(t.ID)) {
 				m.Monitor.Unshown(mr.TenantID, mr.ID, decision.Time(o.At), ctx.at, positive)
 			}

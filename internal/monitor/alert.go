@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/learn/predictors"
 )
 
@@ -33,6 +34,7 @@ const (
 	RuleLate          = "answers_late"
 	RuleCalibration   = "calibration_off"
 	RuleUntrained     = "never_trained"
+	RuleChanged       = "input_changed"
 )
 
 // Rule says what is looked at, and when it is good. Audit entries and events have its
@@ -91,6 +93,7 @@ var Rules = []Rule{
 	{RuleLate, Warning, leastLate, "yeses come within the reward window", "20 yeses of a week came after the reward window, and at least one for every five yeses in the figures"},
 	{RuleCalibration, Warning, offFactor, "about as many yeses come as the scores promise", "the yeses are half the sum of their scores or fewer, or have risen to twice that sum, in two periods in a row"},
 	{RuleUntrained, Warning, leastUntrained, "a model that learns from every outcome is trained once where successes are rare or an offer is weak", "it was never trained, has 1000 outcomes, and scores new values or a weak offer too high"},
+	{RuleChanged, Warning, learn.MinLeak, "outcomes leave the inputs of their decisions as they were", "20 outcomes of a week changed the value of an input, and one label did so at least twice as often as the other: the input gives the label away"},
 }
 
 func rule(name string) Rule {

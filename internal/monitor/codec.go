@@ -16,23 +16,25 @@ import (
 // A store in which an alert is snoozed has version 2, where each alert ends with its snooze:
 // builds that do not know them write the same as this one as long as there are none.
 // Version 3 also has Day.Unshown after each day; it is written only where one is not 0. So is version 4,
-// which adds Day.Late.
+// which adds Day.Late, and version 5, which adds Day.Changed.
 const (
 	storeVersion   = 1
 	snoozedVersion = 2
 	unshownVersion = 3
 	lateVersion    = 4
+	changedVersion = 5
 )
 
 // The encoded sizes of the smallest of each.
 const (
-	minTenant = 2
-	minLife   = 12
-	minDay    = 18
-	minArm    = 3
-	minReset  = 2
-	minDrift  = 10
-	minAlert  = 17
+	minTenant  = 2
+	minLife    = 12
+	minDay     = 18
+	minArm     = 3
+	minReset   = 2
+	minDrift   = 10
+	minAlert   = 17
+	minChanged = 3
 )
 
 // Append appends the store's binary form, the same on every node.
@@ -53,11 +55,15 @@ func (c *Capture) version() byte {
 	version := byte(storeVersion)
 	for _, models := range c.lives {
 		for _, l := range models {
-			if slices.ContainsFunc(l.Days, func(d *Day) bool { return d.Late != 0 }) {
-				return lateVersion
-			}
-			if slices.ContainsFunc(l.Days, func(d *Day) bool { return d.Unshown != 0 }) {
-				version = unshownVersion
+			for _, d := range l.Days {
+				switch {
+				case len(d.Changed) > 0:
+					return changedVersion
+				case d.Late != 0:
+					version = lateVersion
+				case d.Unshown != 0:
+					version = max(version, unshownVersion)
+				}
 			}
 			if slices.ContainsFunc(l.Open, func(s AlertRecord) bool { return s.SnoozedUntil != 0 }) {
 				version = max(version, snoozedVersion)
@@ -86,6 +92,12 @@ func (l *Life) append(b []byte, version byte) []byte {
 		}
 		if version >= lateVersion {
 			b = wire.AppendUvarint(b, d.Late)
+		}
+		if version >= changedVersion {
+			b = wire.AppendUvarint(b, uint64(len(d.Changed)))
+			for _, c := range d.Changed {
+				b = wire.AppendUvarint(wire.AppendUvarint(wire.AppendString(b, c.Field), c.Responses), c.Positives)
+			}
 		}
 	}
 	for _, list := range [][]AlertRecord{l.Open, l.Closed} {
@@ -145,8 +157,8 @@ func (h *Histogram) append(b []byte) []byte {
 func Read(s string) (*Capture, error) {
 	r := wire.NewReader(s)
 	version := r.Byte()
-	if version < storeVersion || version > lateVersion {
-		r.Fail("want a store of version %d to %d, got %d", storeVersion, lateVersion, version)
+	if version < storeVersion || version > changedVersion {
+		r.Fail("want a store of version %d to %d, got %d", storeVersion, changedVersion, version)
 	}
 	c := &Capture{lives: map[string]map[string]*Life{}}
 	for range r.Count(minTenant) {
@@ -176,6 +188,11 @@ func readLife(r *wire.Reader, model string, version byte) *Life {
 		}
 		if version >= lateVersion {
 			d.Late = r.Uvarint()
+		}
+		if version >= changedVersion {
+			for range r.Count(minChanged) {
+				d.Changed = append(d.Changed, ChangedInput{strings.Clone(r.String()), r.Uvarint(), r.Uvarint()})
+			}
 		}
 		if i > 0 && d.Date <= l.Days[i-1].Date {
 			r.Fail("want days in order, got %v after %v", d.Date, l.Days[i-1].Date)

@@ -29,6 +29,8 @@ type Day struct {
 	LogLoss float64 // summed over the joined
 	// Arms are those of a bandit, ascending; kept for ArmDays.
 	Arms []ArmCount
+	// Changed are the inputs that responses changed, in the order of the log.
+	Changed []ChangedInput
 
 	era uint64 // see Store
 }
@@ -39,7 +41,7 @@ func (d *Day) clone() *Day {
 	for i := range d.Joined {
 		c.Joined[i] = d.Joined[i].clone()
 	}
-	c.Arms = slices.Clone(d.Arms)
+	c.Arms, c.Changed = slices.Clone(d.Arms), slices.Clone(d.Changed)
 	return &c
 }
 
@@ -54,4 +56,7 @@ func (d *Day) add(o *Day) {
 		d.Joined[i].Merge(&o.Joined[i])
 	}
 	d.LogLoss += o.LogLoss
+	for _, c := range o.Changed {
+		d.Changed = withChanged(d.Changed, c, weekDays*changedInputs)
+	}
 }

@@ -92,14 +92,17 @@ func (s *Monitoring) broken(mr *machine.Model, life *monitor.Life, now decision.
 	if !mr.Record().Status.Scores() {
 		return nil
 	}
+	var all []monitor.Alert
+	spec := mr.Actor.Published().Spec
 	if p := policyOf(mr, now); p != nil {
-		return withOnlyYeses(life.BanditAlerts(mr.ID, p, now), mr, now)
+		all = withOnlyYeses(life.BanditAlerts(mr.ID, p, now), mr, now)
+	} else {
+		all = withOnlyYeses(life.Alerts(mr.ID, now), mr, now)
+		if spec != nil && monitor.GivesProbabilities(spec) && s.Node.Level() >= monitor.LevelCalibration {
+			all = s.withUntrained(life.WithCalibration(all, mr.ID, now), mr, now)
+		}
 	}
-	all := withOnlyYeses(life.Alerts(mr.ID, now), mr, now)
-	if spec := mr.Actor.Published().Spec; spec != nil && monitor.GivesProbabilities(spec) && s.Node.Level() >= monitor.LevelCalibration {
-		return s.withUntrained(life.WithCalibration(all, mr.ID, now), mr, now)
-	}
-	return all
+	return life.WithChangedInputs(all, mr.ID, spec, now)
 }
 
 // withOnlyYeses adds the alert of a model in use that learns from every outcome and has never got a no.

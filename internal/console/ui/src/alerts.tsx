@@ -18,7 +18,7 @@ const plain: Record<string, (alert: any) => string> = {
 };
 
 /** Rules about what a family is sent, not about how one of its models scores. */
-const ofData = ["no_responses", "one_class", "responses_drop", "impressions_missing", "predictor_psi"];
+const ofData = ["no_responses", "one_class", "responses_drop", "impressions_missing", "predictor_psi", "input_changed"];
 
 /** What the alerts of one entry have in common, as the entry says it once. */
 export const phase = (a: any): string => JSON.stringify([!!a.closing, a.snoozedUntil && snoozed(a)]);

@@ -206,7 +206,7 @@ func (a *modelActor) publish() {
 func (a *modelActor) guardPublish(next *Published) {
 	a.guard(0, func() error {
 		next.View = a.learner.Publish()
-		next.Evidence, next.blends = a.evidence.Publish(), a.blends()
+		next.Evidence, next.blends = a.evidence.Publish(), a.evidence.Config().Blends()
 		return nil
 	})
 	next.Fault = a.fault

@@ -125,17 +125,12 @@ func (a *modelActor) count(msg *Observe, o *decision.Outcome, by takers, sign fl
 	if !by.evidence {
 		return by.learner && a.evidence.Admits(seen.OfferID, seen.CategoryID, seen.ChannelID)
 	}
-	if a.blends() {
+	if a.evidence.Config().Blends() {
 		seen.Score, seen.Scored = a.predict(&a.example, !msg.NewOffers)
 	}
 	seen.Weight *= sign
 	seen.Returns = msg.Returns
 	return a.evidence.Observe(&seen) && by.learner
-}
-
-// blends reports whether the model scores each outcome, so that blend can correct its scores.
-func (a *modelActor) blends() bool {
-	return a.evidence.Config().Mode == evidence.Blend && !a.typ.Learns(a.spec)
 }
 
 // leavesOut reports whether the learner leaves out an outcome's decision, which counts whole or not

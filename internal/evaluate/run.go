@@ -227,7 +227,7 @@ const manyRepeats = 0.1
 // that the policy itself would cause. The decisions are in the order of time.
 func (r *Report) warnOfRepeats(decisions []Decision, chances [][]float64) {
 	var logged, policy float64
-	last := map[string]int{}
+	last, earlier := map[string]int{}, map[string]float64{}
 	for i := range decisions {
 		d := &decisions[i]
 		j, returns := last[d.customer()]
@@ -238,7 +238,7 @@ func (r *Report) warnOfRepeats(decisions []Decision, chances [][]float64) {
 		if d.Candidates[d.Choice].OfferID == before.Candidates[before.Choice].OfferID {
 			logged++
 		}
-		earlier := make(map[string]float64, len(before.Candidates))
+		clear(earlier)
 		for c, chance := range chances[j] {
 			earlier[before.Candidates[c].OfferID] = chance
 		}

@@ -41,6 +41,9 @@ type Config struct {
 // Counts reports whether the model counts evidence at all.
 func (c Config) Counts() bool { return c.Learns || c.Mode != Off }
 
+// Blends reports whether blend corrects the model's scores.
+func (c Config) Blends() bool { return c.Mode == Blend && !c.Learns }
+
 // DefaultConfig counts and leaves scores alone.
 func DefaultConfig() Config {
 	return Config{Mode: Off, Smoothing: DefaultSmoothing, MaxRows: arms.DefaultMax}

@@ -18,7 +18,7 @@ type Readers struct {
 
 // Add adds a model, if it is a reader.
 func (r *Readers) Add(tenant, id string, spec *learn.Spec, counts *evidence.Config) {
-	if reads(spec) || blends(counts) {
+	if reads(spec) || counts.Blends() {
 		r.list(tenant, id, spec, true)
 	}
 }

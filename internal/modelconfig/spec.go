@@ -107,14 +107,6 @@ func EvidenceOf(m *catalogue.Model, spec *learn.Spec) evidence.Config {
 	return c
 }
 
-// Blends reports whether blend corrects the model's scores.
-func Blends(m *catalogue.Model, spec *learn.Spec) bool {
-	c := EvidenceOf(m, spec)
-	return blends(&c)
-}
-
-func blends(c *evidence.Config) bool { return c.Mode == evidence.Blend && !c.Learns }
-
 func Absent(raw json.RawMessage) bool { return len(raw) == 0 || bytes.Equal(raw, []byte("null")) }
 
 // readInto decodes an object into v; an absent one leaves v as it is.

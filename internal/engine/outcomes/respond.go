@@ -129,49 +129,34 @@ func (s *Outcomes) proposeOutcomes(ctx context.Context, w *core.Write, outcomes 
 // fitLevel returns the level that the outcomes need. Until the log has it, it removes what an
 // older node cannot read.
 func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
-	var timed, unassigned, seen, channel bool
-	for i := range outcomes {
-		o := &outcomes[i]
-		timed, unassigned, seen = timed || o.Decided != 0, unassigned || o.Unassigned, seen || o.Seen.Known
-		channel = channel || o.OtherChannel
-	}
-	if timed = timed && s.Level() >= command.LevelDecided; timed {
-		level = command.LevelDecided
-	}
-	if unassigned = unassigned && len(s.Machine.Directory.Experiments()) > 0 && s.Level() >= command.LevelUnassigned; unassigned {
-		level = command.LevelUnassigned
-	}
-	if seen = seen && s.Level() >= command.LevelSeen; seen {
-		level = command.LevelSeen
-	}
-	if channel = channel && s.Level() >= command.LevelChannel; channel {
-		level = command.LevelChannel
+	ofLog, experiments := s.Level(), len(s.Machine.Directory.Experiments()) > 0
+	// stays reports whether a mark is set and the log has its level.
+	stays := func(set bool, since uint8) bool {
+		if set = set && ofLog >= since; set {
+			level = max(level, since)
+		}
+		return set
 	}
 	for i := range outcomes {
 		o := &outcomes[i]
-		if o.Unassigned = o.Unassigned && unassigned; !timed {
+		o.Unassigned = stays(o.Unassigned && experiments, command.LevelUnassigned)
+		o.OtherChannel = stays(o.OtherChannel, command.LevelChannel)
+		o.InOutage = stays(o.InOutage, command.LevelOutage)
+		o.SilenceOff = stays(o.SilenceOff, command.LevelSilenceOff)
+		if !stays(o.Decided != 0, command.LevelDecided) {
 			o.Decided = 0
 		}
-		if !seen {
+		if !stays(o.Seen.Known, command.LevelSeen) {
 			o.Seen = decision.Seen{}
+		}
+		if !stays(o.Amendment != nil, command.LevelAmendment) {
+			o.Amendment = nil
 		}
 		if o.Original != nil {
 			if level = max(level, command.LevelRejoin); o.Original.Whole {
 				level = max(level, decision.LevelWhole)
 			}
 		}
-		if o.InOutage = o.InOutage && s.Level() >= command.LevelOutage; o.InOutage {
-			level = max(level, command.LevelOutage)
-		}
-		if o.SilenceOff = o.SilenceOff && s.Level() >= command.LevelSilenceOff; o.SilenceOff {
-			level = max(level, command.LevelSilenceOff)
-		}
-		if o.Amendment != nil && s.Level() >= command.LevelAmendment {
-			level = max(level, command.LevelAmendment)
-		} else {
-			o.Amendment = nil
-		}
-		o.OtherChannel = o.OtherChannel && channel
 	}
 	return level
 }

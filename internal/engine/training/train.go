@@ -148,7 +148,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	}
 	trained.Metrics.Warnings = append(warnings(&spec, &trained.Metrics), firstContactWarnings(&spec)...)
 	if s.Level() < command.LevelEvidence {
-		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.Blends(&rec.Model, &spec))...)
+		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.EvidenceOf(&rec.Model, &spec).Blends())...)
 	}
 	src.Describe(&trained.Metrics)
 	metrics, err := json.Marshal(trained.Metrics)

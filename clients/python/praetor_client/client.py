@@ -12,10 +12,12 @@ from typing import Any, Concatenate, Generic, ParamSpec, TypeVar
 import httpx
 
 from . import operations
+from .errors import PraetorError
 from .session import Answer, Pause, Session, Steps
 
 P = ParamSpec("P")
 T = TypeVar("T")
+H = TypeVar("H", httpx.Client, httpx.AsyncClient)
 Operation = Callable[Concatenate[Session, P], Steps[T]]
 
 
@@ -68,8 +70,27 @@ def _session(url: str | Sequence[str] | None, key: str | None, retries: int, ten
     return Session([n.rstrip("/") for n in nodes], key or os.environ.get("PRAETOR_KEY"), retries, headers)
 
 
+class _Connections(Generic[H]):
+    """The connections of a process. Two processes that shared one would read each other's answers."""
+
+    def __init__(self, make: Callable[[], H], own_transport: bool) -> None:
+        self._make: Callable[[], H] = make
+        self._own_transport = own_transport
+        self._user: int | None = None  # the process that has used http
+        self.http: H = make()
+
+    def of_process(self) -> H:
+        pid = os.getpid()
+        if self._user not in (None, pid):
+            if self._own_transport:
+                raise PraetorError("the parent process has used this client's transport; make the client after the fork")
+            self.http = self._make()
+        self._user = pid
+        return self.http
+
+
 class Client:
-    """A client that waits for its answers. It is safe to use from several threads.
+    """A client that waits for its answers. It is safe to use from several threads, and after a fork.
 
     url: a node, or several nodes of one cluster, as a list or with commas; PRAETOR_URL unless given.
     key: an API key; PRAETOR_KEY unless given.
@@ -87,7 +108,7 @@ class Client:
         transport: httpx.BaseTransport | None = None,
     ) -> None:
         self._session = _session(url, key, retries, tenant)
-        self._http = httpx.Client(timeout=timeout, transport=transport)
+        self._connections = _Connections(lambda: httpx.Client(timeout=timeout, transport=transport), transport is not None)
 
     def _run(self, steps: Steps[T]) -> T:
         answer: Answer = None
@@ -99,7 +120,7 @@ class Client:
                     answer = None
                     continue
                 try:
-                    answer = self._http.request(step.method, step.url, headers=step.headers, content=step.content)
+                    answer = self._connections.of_process().request(step.method, step.url, headers=step.headers, content=step.content)
                 except httpx.TransportError as failure:
                     answer = failure
         except StopIteration as end:
@@ -107,7 +128,7 @@ class Client:
 
     def close(self) -> None:
         """Closes the connections."""
-        self._http.close()
+        self._connections.http.close()
 
     def __enter__(self) -> Client:
         return self
@@ -154,7 +175,7 @@ class AsyncClient:
         transport: httpx.AsyncBaseTransport | None = None,
     ) -> None:
         self._session = _session(url, key, retries, tenant)
-        self._http = httpx.AsyncClient(timeout=timeout, transport=transport)
+        self._connections = _Connections(lambda: httpx.AsyncClient(timeout=timeout, transport=transport), transport is not None)
 
     async def _run(self, steps: Steps[T]) -> T:
         answer: Answer = None
@@ -166,7 +187,7 @@ class AsyncClient:
                     answer = None
                     continue
                 try:
-                    answer = await self._http.request(step.method, step.url, headers=step.headers, content=step.content)
+                    answer = await self._connections.of_process().request(step.method, step.url, headers=step.headers, content=step.content)
                 except httpx.TransportError as failure:
                     answer = failure
         except StopIteration as end:
@@ -174,7 +195,7 @@ class AsyncClient:
 
     async def close(self) -> None:
         """Closes the connections."""
-        await self._http.aclose()
+        await self._connections.http.aclose()
 
     async def __aenter__(self) -> AsyncClient:
         return self

@@ -47,6 +47,10 @@ class ApiError(PraetorError):
             text += f" (request {request_id})"
         super().__init__(text)
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Lets the error pass from a worker process to its parent."""
+        return type(self), (self.status, self.message), {**vars(self), "args": self.args}
+
     @property
     def temporary(self) -> bool:
         """Whether the same request may succeed later."""

@@ -183,5 +183,6 @@ def compare(scores: Sequence[float], expected: Sequence[float], index: Any, tole
     worst, at = max((abs(float(a) - float(b)), n) for n, (a, b) in enumerate(zip(scores, expected, strict=True)))
     if not worst <= tolerance:
         raise ModelDiffers(
-            f"row {index[at]!r} scores {float(scores[at]):.6g} here and {float(expected[at]):.6g} there; the model was deleted again"
+            f"row {index[at]!r} scores {float(scores[at]):.6g} here and {float(expected[at]):.6g} there, which differ by {worst:.1g} (the tolerance is {tolerance:g}); "
+            "the model was deleted again"
         )

@@ -133,6 +133,9 @@ const LevelMoves = 17
 // LevelOfferNumbers is the level from which a contextual bandit samples an offer's numbers at every outcome.
 const LevelOfferNumbers = 15
 
+// LevelSets is the level from which a logistic regression crosses sets with the offer.
+const LevelSets = 17
+
 // LevelOf returns the least level of a build that can apply a command, 0 of what
 // is none.
 func LevelOf(command []byte) uint8 {

@@ -92,7 +92,7 @@ type SharingView interface {
 
 // Part is what one field of a row adds to a score.
 type Part struct {
-	Field int // its place among those of the view, where not each has a part
+	Field int // its place among those of the view, where not each has exactly one part
 	Sum   float64
 	Level uint64 // of the value, where the field is crossed with the offer, else 0
 }

@@ -22,6 +22,8 @@ type Source interface {
 type TrainOptions struct {
 	Seed     uint64
 	Progress func(done float64) // share done in [0, 1]; may be nil
+	// PlainSets makes a logistic regression that builds below command.LevelSets can read.
+	PlainSets bool
 }
 
 // Report calls Progress, if there is one.

@@ -108,7 +108,7 @@ func (s *Registry) CreateModel(ctx context.Context, w core.Write, f catalogue.Mo
 	return core.Do[*catalogue.Model](ctx, s.Core, h, c)
 }
 
-// configuring returns the header of a command that brings a model's config. An older build
+// configuring returns the header of a command that brings a model's config or state. An older build
 // ignores the keys that it does not know, so they need their level.
 func configuring(w *core.Write, kind command.Kind, f *catalogue.ModelFields) *command.Header {
 	h := w.Header(kind)
@@ -120,7 +120,19 @@ func configuring(w *core.Write, kind command.Kind, f *catalogue.ModelFields) *co
 	if modelconfig.FirstContact(f.LearningConfig) != nil {
 		h.Level = modelconfig.LevelFirstContact
 	}
+	if crossesSets(f.ModelState) {
+		h.Level = command.LevelSets
+	}
 	return h
+}
+
+// crossesSets reports whether a state is that of a logistic regression with crossed sets.
+func crossesSets(state json.RawMessage) bool {
+	var s struct {
+		Crosses struct{ Sets json.RawMessage }
+	}
+	_ = json.Unmarshal(state, &s) // what is no object has none
+	return s.Crosses.Sets != nil
 }
 
 // UpdateModel changes the given fields of a model.

@@ -235,7 +235,13 @@ func (s *Registry) importExport(ctx context.Context, w core.Write, in Import) (*
 	if err := s.checkEndpoint(modelconfig.ModelOf(&c.Model.Fields)); err != nil {
 		return nil, core.Receipt{}, err
 	}
-	return core.Do[*catalogue.Model](ctx, s.Core, configuring(&w, command.KindImportModel, &c.Model.Fields), c)
+	h := configuring(&w, command.KindImportModel, &c.Model.Fields)
+	for i := range x.Versions {
+		if crossesSets(x.Versions[i].ModelState) {
+			h.Level = command.LevelSets
+		}
+	}
+	return core.Do[*catalogue.Model](ctx, s.Core, h, c)
 }
 
 // imported reads an export into a command; given fields win.

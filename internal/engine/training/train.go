@@ -142,7 +142,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if src.ByCustomer, err = learn.HoldsOutCustomers(ctx, &spec, src); err != nil {
 		return err
 	}
-	trained, err := s.trainer(spec.Type)(ctx, spec, data, learn.TrainOptions{Seed: through, Progress: j.Report})
+	trained, err := s.trainer(spec.Type)(ctx, spec, data, learn.TrainOptions{Seed: through, Progress: j.Report, PlainSets: s.Level() < command.LevelSets})
 	if err != nil {
 		return err
 	}

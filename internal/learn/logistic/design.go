@@ -20,6 +20,7 @@ import (
 //	        slots   [i·S, (i+1)·S)   index of the category's weight, 0 for none
 //	        members [from, to)       the same for members of sets
 //	        crosses [i·C, (i+1)·C)   buckets of the crosses, from 1, 0 for none
+//	        memberCrosses [from, to) the same for the offer with members of sets
 type design struct {
 	encoder
 	rows    int
@@ -31,9 +32,20 @@ type design struct {
 	crosses []uint32       // rows × C
 	labels  []float32      // the example's weight, negative for a negative example
 	levels  []encode.Level // of the row being stored, by column
+
+	memberCrosses []uint32
+	memberColumns []uint32 // the column of each of them
+	crossSpans    []span   // of each row in both; nil without crossed sets
+	toCross       []member // of the row being stored, in crossed sets
 }
 
 type span struct{ from, to uint32 }
+
+// member is a value of a set.
+type member struct {
+	column uint32
+	level  encode.Level
+}
 
 // encoder turns rows into features.
 type encoder struct {
@@ -41,7 +53,8 @@ type encoder struct {
 	n, s    int      // numbers and slots of a row
 	weights int      // of categories, the unused one of index 0 included
 	sets    bool
-	pairs   []pair // of crossed columns
+	pairs   []pair // of crossed columns, none of them a set
+	offer   int    // the column that sets are crossed with, -1 for none
 }
 
 // pair is a cross of two columns, by their indexes.
@@ -52,6 +65,7 @@ type column struct {
 	name      string
 	numeric   bool
 	set       bool
+	crossed   bool // a set whose members are crossed with the offer
 	always    bool // every row has it
 	level     encode.Level
 	bounds    encode.Bounds
@@ -63,10 +77,10 @@ type column struct {
 }
 
 // newEncoder chooses the features from the profile.
-func newEncoder(p *profile, crosses *encode.Crosses) encoder {
-	e := encoder{weights: 1}
+func newEncoder(p *profile, crosses *encode.Crosses, plainSets bool) encoder {
+	e := encoder{weights: 1, offer: -1}
 	for _, fp := range p.fields {
-		c := column{name: fp.name, numeric: fp.numeric(), set: fp.set, always: fp.rows == p.rows, level: encode.FieldLevel(fp.name)}
+		c := column{name: fp.name, numeric: fp.numeric(), set: fp.set && !fp.numeric(), always: fp.rows == p.rows, level: encode.FieldLevel(fp.name)}
 		if c.numeric {
 			c.bounds = fp.bound()
 			c.mean, c.deviation = fp.mean, fp.deviation()
@@ -96,20 +110,25 @@ func newEncoder(p *profile, crosses *encode.Crosses) encoder {
 			e.weights++
 		}
 	}
-	e.cross(crosses)
+	e.cross(crosses, plainSets)
 	return e
 }
 
-// cross pairs the columns that the configuration crosses; sets are not crossed.
+// cross pairs the columns that the configuration crosses. Sets are crossed only with the offer,
+// so that a row has at most one cross for each member.
 // Crosses with a single offer would say what the columns say.
-func (e *encoder) cross(crosses *encode.Crosses) {
+func (e *encoder) cross(crosses *encode.Crosses, plainSets bool) {
 	index := func(name string) int {
 		return slices.IndexFunc(e.columns, func(c column) bool { return c.name == name && !c.set })
 	}
 	if offer := index(learn.FieldOfferID); crosses.Offer && offer >= 0 && len(e.columns[offer].values) > 1 {
 		for i := range e.columns {
-			if c := &e.columns[i]; crosses.With(c.name) && !c.set {
+			switch c := &e.columns[i]; {
+			case !crosses.With(c.name):
+			case !c.set:
 				e.pairs = append(e.pairs, pair{offer, i})
+			case !plainSets:
+				c.crossed, e.offer = true, offer
 			}
 		}
 	}
@@ -119,6 +138,8 @@ func (e *encoder) cross(crosses *encode.Crosses) {
 		}
 	}
 }
+
+func (e *encoder) hasCrosses() bool { return len(e.pairs) > 0 || e.offer >= 0 }
 
 // layout hands out places for rows in random order, those of the fitting part
 // and of the held-out part separately.
@@ -159,8 +180,8 @@ func shuffle(rng *rand.Rand, a []uint32) {
 	}
 }
 
-func newDesign(p *profile, crosses *encode.Crosses) *design {
-	d := &design{encoder: newEncoder(p, crosses), rows: p.rows, fitting: p.rows - p.heldOutRows}
+func newDesign(p *profile, crosses *encode.Crosses, plainSets bool) *design {
+	d := &design{encoder: newEncoder(p, crosses, plainSets), rows: p.rows, fitting: p.rows - p.heldOutRows}
 	d.crosses = make([]uint32, d.rows*len(d.pairs))
 	d.levels = make([]encode.Level, len(d.columns))
 	d.numbers = make([]float32, d.rows*d.n)
@@ -168,6 +189,9 @@ func newDesign(p *profile, crosses *encode.Crosses) *design {
 	d.labels = make([]float32, d.rows)
 	if d.sets {
 		d.spans = make([]span, d.rows)
+	}
+	if d.offer >= 0 {
+		d.crossSpans = make([]span, d.rows)
 	}
 	return d
 }
@@ -188,6 +212,7 @@ func (d *design) row(i int, ex *learn.Example) designRow {
 		d.labels[i] = -d.labels[i]
 	}
 	clear(d.levels)
+	d.toCross = d.toCross[:0]
 	return designRow{d, d.numbers[i*d.n : (i+1)*d.n], d.slots[i*d.s : (i+1)*d.s], i, len(d.members)}
 }
 
@@ -210,6 +235,9 @@ func (r *designRow) category(k int, weight uint32, level encode.Level) {
 		r.slots[c.at] = weight
 	case weight != 0:
 		r.d.members = append(r.d.members, weight)
+		if c.crossed { // not the rare members: they would fill the buckets with noise
+			r.d.toCross = append(r.d.toCross, member{uint32(k), level})
+		}
 	}
 }
 
@@ -222,6 +250,14 @@ func (r *designRow) end() {
 	}
 	if r.d.sets {
 		r.d.spans[r.i] = span{uint32(r.from), uint32(len(r.d.members))}
+	}
+	if d.offer >= 0 && d.levels[d.offer] != 0 {
+		from := len(d.memberCrosses)
+		for _, m := range d.toCross {
+			d.memberCrosses = append(d.memberCrosses, 1+encode.Bucket(d.levels[d.offer], m.level))
+			d.memberColumns = append(d.memberColumns, m.column)
+		}
+		d.crossSpans[r.i] = span{uint32(from), uint32(len(d.memberCrosses))}
 	}
 }
 

@@ -17,6 +17,10 @@
 // with missing numbers at their means; a row without missing numbers scores by
 // the formula above alone, so the weights of an exported state need nothing else.
 //
+// Pairs of values have weights too (encode.Crosses). A set is crossed with the offer
+// by each member that has a weight, if the state lists it in crosses.sets. Training does not
+// cross a set in the pairs of config.crosses.
+//
 // Training fits the weights of standardised numbers and of one-hot categories by
 // mini-batch stochastic gradient descent (see fit.go) and folds mean and standard
 // deviation back into weights and bias.

@@ -41,7 +41,7 @@ type model struct {
 
 func newModel(cfg *config, d *design, base float64) *model {
 	size := d.n + d.weights + 1
-	if len(d.pairs) > 0 {
+	if d.hasCrosses() {
 		size += 1 + encode.CrossBuckets
 	}
 	m := &model{cfg: cfg, base: base}
@@ -90,6 +90,7 @@ func (m *model) step(d *design, from, to int) {
 		m.touch(d.slots[i*d.s:(i+1)*d.s], 0)
 		m.touch(d.rowMembers(i), 0)
 		m.touch(d.rowCrosses(i), uint32(d.weights))
+		m.touch(d.rowMemberCrosses(i), uint32(d.weights))
 	}
 	for i := from; i < to; i++ {
 		m.gradient(d, i)
@@ -142,6 +143,9 @@ func (m *model) margin(d *design, i int) float64 {
 	for _, h := range d.rowCrosses(i) {
 		sum += encode.CrossScale * w[h]
 	}
+	for _, h := range d.rowMemberCrosses(i) {
+		sum += encode.CrossScale * w[h]
+	}
 	return sum
 }
 
@@ -167,6 +171,9 @@ func (m *model) gradient(d *design, i int) {
 	}
 	g = m.g[m.crossed:]
 	for _, h := range d.rowCrosses(i) {
+		g[h] += encode.CrossScale * err
+	}
+	for _, h := range d.rowMemberCrosses(i) {
 		g[h] += encode.CrossScale * err
 	}
 	m.g[len(m.g)-1] += err
@@ -213,6 +220,13 @@ func (d *design) rowMembers(i int) []uint32 {
 		return nil
 	}
 	return d.members[d.spans[i].from:d.spans[i].to]
+}
+
+func (d *design) rowMemberCrosses(i int) []uint32 {
+	if d.crossSpans == nil {
+		return nil
+	}
+	return d.memberCrosses[d.crossSpans[i].from:d.crossSpans[i].to]
 }
 
 func (d *design) rowCrosses(i int) []uint32 {

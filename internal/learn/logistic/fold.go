@@ -33,15 +33,18 @@ func (d *design) fold(m *model) *table {
 			average -= shift
 		}
 		for _, v := range c.values {
-			if w := m.w[d.n+int(c.index[v])]; w != 0 || shift != 0 {
+			if w := m.w[d.n+int(c.index[v])]; w != 0 || shift != 0 || c.crossed {
 				b.category(c.name, v, w-shift)
 			}
+		}
+		if c.crossed {
+			b.field(c.name).crossedSet = true
 		}
 		if average != 0 {
 			b.field(c.name).average = average
 		}
 	}
-	if len(d.pairs) > 0 {
+	if d.hasCrosses() {
 		b.crosses = slices.Clone(m.crosses()[1:])
 		b.crossed = m.cfg.crosses
 	}
@@ -84,6 +87,9 @@ func (d *design) averages(m *model) []float64 {
 		if p := d.pairs[i%len(d.pairs)]; d.columns[p.a].name == learn.FieldOfferID {
 			sums[p.b] += encode.CrossScale * crosses[h]
 		}
+	}
+	for i, h := range d.memberCrosses {
+		sums[d.memberColumns[i]] += encode.CrossScale * crosses[h]
 	}
 	for k := range sums {
 		sums[k] /= float64(d.rows)

@@ -40,6 +40,7 @@ type rangeJSON struct {
 type crossesJSON struct {
 	Offer      bool               `json:"offer,omitempty"`
 	Pairs      [][2]string        `json:"pairs,omitempty"`
+	Sets       []string           `json:"sets,omitempty"` // the fields whose members are crossed with the offer
 	Weights    map[string]float64 `json:"weights"`
 	Deviations map[string]float64 `json:"deviations,omitempty"`
 }
@@ -80,6 +81,15 @@ func (b *builder) readCrosses(o encode.Object) {
 		b.crossed = encode.ReadPairs(o, "pairs")
 	}
 	b.crossed.Offer = o.Bool("offer", false)
+	var sets []string
+	if raw := o.Raw("sets"); raw != nil && json.Unmarshal(raw, &sets) != nil {
+		o.Fail("sets", "must be a list of field names")
+	}
+	for _, name := range sets {
+		if f := b.fields[name]; f != nil && f.categories != nil {
+			f.crossedSet = true
+		}
+	}
 	for key, w := range o.Numbers("weights") {
 		if bucket, err := strconv.Atoi(key); err == nil && bucket >= 0 && bucket < encode.CrossBuckets {
 			b.crosses[bucket] = w
@@ -127,7 +137,7 @@ func (t *table) crossesJSON() *crossesJSON {
 	if t.crosses == nil {
 		return nil
 	}
-	c := &crossesJSON{Offer: t.crossed.Offer, Weights: make(map[string]float64), Deviations: make(map[string]float64)}
+	c := &crossesJSON{Offer: t.crossed.Offer, Sets: t.crossedSets(), Weights: make(map[string]float64), Deviations: make(map[string]float64)}
 	for _, p := range t.crossed.Pairs {
 		c.Pairs = append(c.Pairs, [2]string{p.First, p.Second})
 	}
@@ -144,9 +154,19 @@ func (t *table) crossesJSON() *crossesJSON {
 	return c
 }
 
+// crossedSets returns their names, in ascending order.
+func (t *table) crossedSets() (names []string) {
+	for i := range t.fields {
+		if t.fields[i].crossedSet {
+			names = append(names, t.fields[i].name)
+		}
+	}
+	return names
+}
+
 // The binary state:
 //
-//	byte     version, 2
+//	byte     version, 2; 3 with crossed sets, which need command.LevelSets
 //	float    bias
 //	uvarint  number of fields, each, ascending by name:
 //	  string   name
@@ -163,10 +183,19 @@ func (t *table) crossesJSON() *crossesJSON {
 //	  uvarint  number of weights, each, ascending by bucket:
 //	    uvarint  bucket
 //	    float    weight
-const stateVersion = 2
+//	in version 3, for each field:
+//	  bool     whether it is a crossed set
+const (
+	stateVersion = 2
+	setsVersion  = 3
+)
 
 func (t *table) append(b []byte) []byte {
-	b = append(b, stateVersion)
+	version := byte(stateVersion)
+	if t.crossedSets() != nil {
+		version = setsVersion
+	}
+	b = append(b, version)
 	b = wire.AppendFloat(b, t.bias)
 	b = wire.AppendUvarint(b, uint64(len(t.fields)))
 	for i := range t.fields {
@@ -186,7 +215,13 @@ func (t *table) append(b []byte) []byte {
 			b = wire.AppendFloat(b, f.categories[value])
 		}
 	}
-	return t.appendCrosses(b)
+	b = t.appendCrosses(b)
+	if version == setsVersion {
+		for i := range t.fields {
+			b = wire.AppendBool(b, t.fields[i].crossedSet)
+		}
+	}
+	return b
 }
 
 func (t *table) appendCrosses(b []byte) []byte {
@@ -216,8 +251,9 @@ func (t *table) appendCrosses(b []byte) []byte {
 
 func decodeState(s string) (*table, error) {
 	r := wire.NewReader(s)
-	if version := r.Byte(); version != stateVersion {
-		r.Fail("got version %d, want %d", version, stateVersion)
+	version := r.Byte()
+	if version != stateVersion && version != setsVersion {
+		r.Fail("got version %d, want %d or %d", version, stateVersion, setsVersion)
 	}
 	t := &table{bias: r.Float()}
 	n := r.Count(3) // a field takes at least a length, a flag and a count
@@ -230,6 +266,14 @@ func decodeState(s string) (*table, error) {
 	}
 	if r.Bool() {
 		t.decodeCrosses(&r)
+	}
+	if version == setsVersion {
+		for i := range t.fields {
+			t.fields[i].crossedSet = r.Bool()
+		}
+		if t.crosses == nil || t.crossedSets() == nil {
+			r.Fail("got version %d without crossed sets", version)
+		}
 	}
 	if err := r.Close(); err != nil {
 		return nil, fmt.Errorf("logistic state: %w", err)

@@ -16,6 +16,7 @@ type table struct {
 	fields  []field        // ascending by name
 	crosses []float64      // by bucket; nil: there are none
 	crossed encode.Crosses // which fields they are of
+	sets    bool           // whether it was made with crossed sets
 }
 
 // field has the weights of one field's number, of its categories, or of both.
@@ -29,7 +30,8 @@ type field struct {
 	average    float64       // what the field adds to the log-odds of the average row
 	categories map[string]float64
 	level      encode.Level // of its values in crosses
-	crossed    bool         // with the offer
+	crossed    bool         // with the offer, where it has one value
+	crossedSet bool         // in place of that: each of its values that has a weight
 }
 
 // Score implements learn.View. Each field has one explanation: what it adds to
@@ -47,6 +49,8 @@ func (t *table) Score(req *learn.Request, res *learn.Result) {
 		c := f.contribution(values)
 		if offer != 0 && f.crossed && len(values) == 1 {
 			c += t.cross(offer, f.levelOf(&values[0]))
+		} else if offer != 0 && f.crossedSet {
+			c = t.addMembers(c, offer, f, values)
 		}
 		z += c
 		if req.Explain && (values != nil || c != f.average) {
@@ -66,16 +70,44 @@ func (t *table) Score(req *learn.Request, res *learn.Result) {
 	res.Score = learn.Sigmoid(z)
 }
 
-// Cost implements learn.CostView. A score visits every field of the model, and searches for those of each pair.
-func (t *table) Cost(_, _ int) int64 { return int64(4*len(t.fields) + 64*len(t.crossed.Pairs)) }
+// addMembers adds the crosses of the offer with the members of a set to sum.
+func (t *table) addMembers(sum float64, offer encode.Level, f *field, values decision.Row) float64 {
+	for i := range values {
+		sum += t.cross(offer, f.memberLevel(&values[i]))
+	}
+	return sum
+}
 
-// Share implements learn.SharingView.
+// memberLevel returns the level of a member of a crossed set, 0 when it has no weight.
+func (f *field) memberLevel(v *decision.Field) encode.Level {
+	if !f.knows(v) {
+		return 0
+	}
+	return f.levelOf(v)
+}
+
+// Cost implements learn.CostView. A score visits every field of the model, and searches for those of each pair.
+// Any value may be a member of a crossed set.
+func (t *table) Cost(values, _ int) int64 {
+	steps := 4*len(t.fields) + 64*len(t.crossed.Pairs)
+	if t.sets {
+		steps += 12 * values
+	}
+	return int64(steps)
+}
+
+// Share implements learn.SharingView. The parts of the fields are followed by one for each member
+// of a crossed set.
 func (t *table) Share(row decision.Row, parts []learn.Part) (_ []learn.Part, ok bool) {
-	parts = parts[:0]
+	parts = slices.Grow(parts[:0], len(t.fields))[:len(t.fields)]
 	for k := range t.fields {
+		f := &t.fields[k]
 		var values decision.Row
-		values, row = t.fields[k].find(row)
-		parts = append(parts, t.fields[k].part(values))
+		values, row = f.find(row)
+		parts[k] = f.part(values)
+		for i := 0; f.crossedSet && i < len(values); i++ {
+			parts = append(parts, learn.Part{Field: k, Level: uint64(f.memberLevel(&values[i]))})
+		}
 	}
 	return parts, len(t.crossed.Pairs) == 0
 }
@@ -83,12 +115,21 @@ func (t *table) Share(row decision.Row, parts []learn.Part) (_ []learn.Part, ok 
 // ScoreShared implements learn.SharingView. It adds in the order of Score.
 func (t *table) ScoreShared(parts []learn.Part, over decision.Row) float64 {
 	z, offer := t.bias, t.offer(over)
+	parts, members := parts[:len(t.fields)], parts[len(t.fields):]
 	for k := range parts {
-		p := parts[k]
+		p, shared := parts[k], offer != 0
 		if len(over) > 0 && !decision.Before(t.fields[k].name, over[0].Name) {
 			var values decision.Row
 			if values, over = t.fields[k].find(over); values != nil {
-				p = t.fields[k].part(values)
+				p, shared = t.fields[k].part(values), false
+				if offer != 0 && t.fields[k].crossedSet {
+					p.Sum = t.addMembers(p.Sum, offer, &t.fields[k], values)
+				}
+			}
+		}
+		for ; len(members) > 0 && members[0].Field == k; members = members[1:] {
+			if shared {
+				p.Sum += t.cross(offer, encode.Level(members[0].Level))
 			}
 		}
 		if offer != 0 && p.Level != 0 {
@@ -278,6 +319,7 @@ func (b *builder) table() *table {
 func (t *table) link() {
 	for i := range t.fields {
 		f := &t.fields[i]
-		f.level, f.crossed = encode.FieldLevel(f.name), t.crossed.With(f.name)
+		f.level, f.crossed = encode.FieldLevel(f.name), t.crossed.With(f.name) && !f.crossedSet
+		t.sets = t.sets || f.crossedSet
 	}
 }

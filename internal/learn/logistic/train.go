@@ -87,7 +87,7 @@ func (t *training) read(ctx context.Context, spec *learn.Spec, src learn.Source)
 		p.heldOutRows = 0
 	}
 	places := newLayout(p, t.rng)
-	t.d = newDesign(p, &t.cfg.crosses)
+	t.d = newDesign(p, &t.cfg.crosses, t.opts.PlainSets)
 	// Half a row more of each class keeps the log-odds finite in a part without
 	// positives (Anscombe, On estimating binomial response relations, 1956).
 	t.base = math.Log((float64(p.positives) + 0.5) / (float64(p.rows-p.positives) + 0.5))

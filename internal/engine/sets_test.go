@@ -1,0 +1,80 @@
+package engine
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/praetor-engine/praetor/cluster"
+	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/command"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/registry"
+	"github.com/praetor-engine/praetor/internal/machine"
+)
+
+// An older node cannot read a trained state with crossed sets.
+func TestCrossedSetsWaitForTheirLevel(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	var all []machine.OutcomeInput
+	for i := range 60 {
+		o := outcome([]string{"click", "dismiss", "dismiss"}[i%3], fmt.Sprint("c", i), fmt.Sprint("o", i%2))
+		o.Attributes = decision.Row{{Name: "interests", Kind: decision.Member, Text: "music"}}
+		all = append(all, o)
+	}
+	n.record(all...)
+	m := n.model("m", decision.LogisticRegression)
+	for _, level := range []uint8{command.LevelSets - 1, command.LevelSets} {
+		n.applyAtLevel(level)
+		n.train(m.ID)
+		if state := n.state(m.ID); strings.Contains(state, `"sets"`) != (level == command.LevelSets) {
+			t.Errorf("level %d: got the state %s, want sets only from level %d", level, state, command.LevelSets)
+		}
+	}
+}
+
+// An older node would ignore the sets of a given state, and score otherwise than its peers.
+func TestAStateWithCrossedSetsNeedsItsLevel(t *testing.T) {
+	t.Parallel()
+	backup, err := os.ReadFile(filepath.Join("testdata", "backup-1.praetor"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const plain = `{"weights":{"a=b":1},"crosses":{"offer":true}}`
+	const sets = `{"weights":{"a=b":1},"crosses":{"offer":true,"sets":["a"]}}`
+	imports := func(state, older string) func(*node, string) error {
+		return func(n *node, _ string) error {
+			export := `{"format":"praetor","formatVersion":1,"model":{"key":"new","name":"new","modelType":"logistic_regression","status":"draft","version":2},
+				"modelState":` + state + `,"versions":[{"version":1,"reason":"train","modelType":"logistic_regression","modelState":` + older + `}]}`
+			_, _, err := n.Registry.ImportModel(n.ctx, n.w(), registry.Import{Format: registry.FormatPraetor, Model: json.RawMessage(export)})
+			return err
+		}
+	}
+	for name, write := range map[string]func(n *node, id string) error{
+		"update": func(n *node, id string) error {
+			_, _, err := n.Registry.UpdateModel(n.ctx, n.w(), id, catalogue.ModelFields{ModelState: json.RawMessage(sets)})
+			return err
+		},
+		"import":              imports(sets, plain),
+		"import of a version": imports(plain, sets),
+	} {
+		dir := filepath.Join(t.TempDir(), "data")
+		if _, err := cluster.RestoreBackup(cluster.Founders{DataDir: dir, NodeID: "n1"}, bytes.NewReader(backup)); err != nil {
+			t.Fatal(err)
+		}
+		n := start(t, dir)
+		old := n.model("without-sets", decision.LogisticRegression, "modelState", plain)
+		if got := n.Node.Level(); got >= command.LevelSets {
+			t.Errorf("%s: a state without sets raised the log to level %d", name, got)
+		}
+		if err := write(n, old.ID); err != nil || n.Node.Level() != command.LevelSets {
+			t.Errorf("%s: got %v and level %d, want level %d", name, err, n.Node.Level(), command.LevelSets)
+		}
+		n.stop()
+	}
+}

@@ -56,11 +56,20 @@ type profile struct {
 	fields map[string]*fieldProfile
 }
 
-// fieldProfile is what the rows say of one field; mixed says that it gets no
-// quantiles: some value was not a number, or its bins are made by hand.
+// fieldProfile is what the rows say of one field.
 type fieldProfile struct {
-	sample encode.Sample
-	mixed  bool
+	sample          encode.Sample
+	numbers, others int  // rows
+	byHand          bool // its bins are made by hand
+}
+
+// numeric reports whether the field gets quantiles; the sample must be sorted. Other values
+// then count as missing. That is worth it only for numbers that are too many to be categories.
+func (f *fieldProfile) numeric() bool {
+	if f.others == 0 {
+		return true
+	}
+	return f.numbers > f.others && len(slices.Compact(slices.Clone(f.sample.Values))) > maxUnbinned
 }
 
 func newProfile(cfg *config, inputs *encode.Inputs) *profile {
@@ -76,15 +85,16 @@ func (p *profile) observe(row decision.Row) {
 				continue
 			}
 			f = &fieldProfile{sample: encode.Sample{Most: maxSample}}
-			_, f.mixed = p.cfg.edges[v.Name]
+			_, f.byHand = p.cfg.edges[v.Name]
 			p.fields[strings.Clone(v.Name)] = f
 		}
 		switch {
-		case f.mixed:
+		case f.byHand:
 		case v.Kind == decision.Number:
+			f.numbers++
 			f.sample.Add(v.Num)
-		default:
-			f.mixed, f.sample = true, encode.Sample{}
+		case i == 0 || row[i-1].Name != v.Name:
+			f.others++
 		}
 	}
 }
@@ -97,8 +107,7 @@ func (p *profile) edges() map[string][]float64 {
 		edges[name] = list
 	}
 	for name, f := range p.fields {
-		if !f.mixed {
-			slices.Sort(f.sample.Values)
+		if slices.Sort(f.sample.Values); !f.byHand && f.numeric() {
 			edges[name] = quantileEdges(f.sample.Values, nil)
 		}
 	}

@@ -18,8 +18,9 @@ import (
 //  3. the scores of the held-out rows under the second model, which give the
 //     calibration and the metrics.
 //
-// A field is numeric when all its values are numbers, or when config.binEdges has
-// it. With fewer than learn.MinHoldoutRows rows the metrics are those of the new
+// A field is numeric when all its values are numbers, when most are and more than maxUnbinned
+// of them differ, or when config.binEdges has it.
+// With fewer than learn.MinHoldoutRows rows the metrics are those of the new
 // state on its own rows, and there is no calibration. Memory: two models, at most
 // maxSample values of each numeric field, 24 bytes for each held-out row, and the
 // remembered rows, at most examplecache.Limit. The new state does not depend on

@@ -18,7 +18,8 @@
 // that repeats, a code for "unknown", is missing (encode.FindBounds). Each category
 // and each member of a set is a feature with x = 1. What a field is, its first
 // value decides: after a number, its texts are missing; after a text, its numbers
-// are categories of their shortest decimal text. A missing value contributes
+// are categories of their shortest decimal text. In a training most rows decide.
+// A missing value contributes
 // nothing, which for a number is its mean; a missing or new offer counts as the
 // average one. Once there are two offers, each has weights of its own for every
 // other input, or the pairs that config.crosses names have (encode.Crosses).

@@ -16,6 +16,7 @@ import (
 type learner struct {
 	cfg    config
 	inputs *encode.Inputs
+	kinds  map[string]kind // in a training, of the fields with both numbers and texts
 
 	normalize   bool      // of this state
 	from        optimizer // that the state was read from
@@ -303,7 +304,7 @@ func (l *learner) takeCross(bucket uint32) float64 {
 // one.
 func (l *learner) admits(v *decision.Field) bool {
 	_, isNumber := v.Numeric()
-	return l.features < maxFeatures && v.Kind != decision.EmptySet && (l.normalize || isNumber) && l.inputs.Uses(v.Name)
+	return l.features < maxFeatures && v.Kind != decision.EmptySet && (isNumber || l.normalize && l.kinds[v.Name] != ofNumbers) && l.inputs.Uses(v.Name)
 }
 
 // take returns the feature and the x of a value to be learned. The feature is
@@ -338,7 +339,7 @@ func (l *learner) addFeature(f *field, v *decision.Field) (*feature, float64) {
 	switch {
 	case !f.learns || l.features >= maxFeatures || v.Kind == decision.EmptySet:
 		return nil, 0
-	case isNumber && f.number == nil && f.categories == nil && f.offer == 0:
+	case isNumber && f.number == nil && f.categories == nil && f.offer == 0 && l.kinds[f.name] != ofCategories:
 		f.number = new(feature)
 		if l.normalize {
 			f.number.scaled = newScaled()

@@ -17,7 +17,8 @@ const (
 )
 
 // Train learns the examples again, from a fresh state and in their order, so that the latest count
-// most. Only examples that are sorted by their labels are shuffled.
+// most. Only examples that are sorted by their labels are shuffled. Whether a field is a number
+// is decided from all rows: see findKinds.
 //
 // One pass over a short history leaves the rates of offers too near to each other, and a ranking by
 // value wrong. So a normalised model of several offers makes more passes while the log-loss of the
@@ -38,6 +39,10 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if err != nil {
 		return learn.Trained{}, err
 	}
+	if all.kinds, err = findKinds(ctx, src, all.inputs); err != nil {
+		return learn.Trained{}, err
+	}
+	fitting.kinds = all.kinds
 	trained, err := learn.TrainInOrder(ctx, "online.Train", all, fitting, src, learn.TrainOptions{})
 	if err != nil {
 		return learn.Trained{}, err

@@ -10,10 +10,12 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
-// Leaks finds the inputs of a training that give the label away, and those that came too late to be learned.
+// Leaks finds the inputs of a training that give the label away, those that came too late to be learned, and those that the offer hides.
 type Leaks struct {
 	rows                    byLabel
 	present, changed, added fieldCounts
+	// hidden counts where the offer has another value than the customer or the context; nil if the model has both.
+	hidden fieldCounts
 	// bare: an outcome added fields to a decision without attributes.
 	bare bool
 }
@@ -51,7 +53,22 @@ func NewLeaks(s *Spec) *Leaks {
 	if !s.TakesOffer() && !s.OfferApart() {
 		return nil
 	}
-	return &Leaks{present: fieldCounts{}, changed: fieldCounts{}, added: fieldCounts{}}
+	l := &Leaks{present: fieldCounts{}, changed: fieldCounts{}, added: fieldCounts{}}
+	if !s.OfferApart() {
+		l.hidden = fieldCounts{}
+	}
+	return l
+}
+
+// hides reports whether an offer's attribute takes the place of another value.
+func hides(o *decision.Outcome, offer decision.Row, name string) bool {
+	row := o.Context
+	if row.Get(name) == nil {
+		row = o.Attributes
+	}
+	i, j := row.Find(name)
+	from, to := offer.Find(name)
+	return i < j && !slices.Equal(row[i:j], offer[from:to])
 }
 
 // Count takes an outcome with its example.
@@ -63,8 +80,14 @@ func (l *Leaks) Count(o *decision.Outcome, ex *Example) {
 		}
 	}
 	for i, f := range ex.Offer {
-		if (i == 0 || ex.Offer[i-1].Name != f.Name) && ex.Row.Get(f.Name) == nil {
+		if i > 0 && ex.Offer[i-1].Name == f.Name {
+			continue
+		}
+		if ex.Row.Get(f.Name) == nil {
 			l.present.add(f.Name, ex.Positive)
+		}
+		if l.hidden != nil && hides(o, ex.Offer, f.Name) {
+			l.hidden.add(f.Name, ex.Positive)
 		}
 	}
 	a := o.Amendment
@@ -139,5 +162,7 @@ func (l *Leaks) Warnings(s *Spec) (all []string) {
 	// What only successes add is the checkout's. What failures add too was meant as an input.
 	warn("the training left out %s where only the outcome had it, and not the ranking; if it is known when you rank, send it with the ranking",
 		l.added, func(n *byLabel) bool { return n.no >= MinLeak || l.bare && n.yes >= MinLeak })
+	warn("an attribute of the offer hides that of the customer or the context in %s; the model gets only the offer's value; to learn from both, give them different names",
+		l.hidden, func(n *byLabel) bool { return n.yes+n.no >= MinLeak })
 	return all
 }

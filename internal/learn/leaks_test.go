@@ -71,3 +71,29 @@ func TestWarningsOfLeaksAgainstTheTruth(t *testing.T) {
 		}
 	}
 }
+
+func TestATrainingWarnsOfHiddenAttributes(t *testing.T) {
+	f := func(kind decision.ModelType, o decision.Outcome, want bool) {
+		t.Helper()
+		spec := &Spec{Type: kind}
+		o.Type, o.Class, o.OfferAttributes = "accept", decision.Positive, decision.Row{text("region", "north")}
+		var ex Example
+		var scratch decision.Row
+		spec.Example("m", &o, &ex, &scratch)
+		l := NewLeaks(spec)
+		for i := range 2 * MinLeak {
+			ex.Positive = i%2 == 0
+			l.Count(&o, &ex)
+		}
+		if got := l.Warnings(spec); (len(got) == 1) != want {
+			t.Errorf("%s, attributes %v, context %v: got %q, want a warning: %v", kind, o.Attributes, o.Context, got, want)
+		}
+	}
+	north, south := decision.Row{text("region", "north")}, decision.Row{text("region", "south")}
+	f(decision.LogisticRegression, decision.Outcome{Attributes: south}, true)
+	f(decision.GradientBoosted, decision.Outcome{Attributes: north, Context: south}, true)
+	f(decision.LogisticRegression, decision.Outcome{Attributes: north}, false)
+	f(decision.LogisticRegression, decision.Outcome{Attributes: south, Context: north}, false)
+	f(decision.LogisticRegression, decision.Outcome{Attributes: decision.Row{text("home", "south")}}, false)
+	f(decision.ContextualBandit, decision.Outcome{Attributes: south}, false)
+}

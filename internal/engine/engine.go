@@ -122,7 +122,7 @@ func assemble(config *Config, l *localState, on *core.Core, worker *mlclient.Cli
 	e.Access = access.New(on, config.OperatorKey, config.SecondOperatorKey)
 	e.Jobs = jobs.New(on, l.jobs)
 	e.Registry = registry.New(on, scorer)
-	e.Lakes = lakes.New(on, config.Lake, lake, l.decisions)
+	e.Lakes = lakes.New(on, config.Lake, lake, l.decisions, config.MaxDrop)
 	e.Experiments = experiments.New(on, e.scoring)
 	e.Outcomes = outcomes.New(on, e.Registry, e.Experiments, l.pending, l.progress, l.decisions)
 	e.Training = training.New(on, e.Registry, e.Jobs, worker, e.Lakes, e.Outcomes.OpenSilence)

@@ -316,24 +316,17 @@ func TestLakeExpires(t *testing.T) {
 	n := fresh(t, into(dir), func(c *Config) {
 		c.Lake.Days, c.Cluster.Clock = 30, func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	})
-	state := func() *lake.State { return core.Part[*lake.Lake](n.Core).State() }
-	twoWritings := func() { // days expire between them
-		for range 2 {
-			written := state().Written
-			until(t, n.ctx, func() bool { return state().Written != written })
-		}
-	}
-	twoWritings()
+	n.twoWritings()
 	all := mixed(80) // two complete files
 	for i := range 10 {
 		all[i].At = int64(now() - 40*24*oneHour)
 	}
 	n.record(all...)
-	twoWritings()
+	n.twoWritings()
 	ahead.Store(int64(400 * 24 * time.Hour))
 	n = n.restart(t)
 	until(t, n.ctx, func() bool { at, steady := n.Node.LogTime(); return at-steady > int64(24*oneHour) })
-	twoWritings()
+	n.twoWritings()
 	if ids, _ := inLake(t, dir, n.tenant); len(ids) != 70 {
 		t.Errorf("the lake has %d interactions, want the 70 of today", len(ids))
 	}
@@ -472,7 +465,7 @@ func TestLakeOfATenantThatARestoreLostIsNotRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, all := lakes.New(n.Core, config, store, nil), lakes.Period{To: decision.DateOf(now()) + 1}
+	l, all := lakes.New(n.Core, config, store, nil, DefaultMaxDrop), lakes.Period{To: decision.DateOf(now()) + 1}
 	_, err = l.Outcomes(n.ctx, "late", all)
 	wantError(t, "Outcomes() before a writing", err, decision.KindUnprocessable, "")
 	lakes.NewWriter(l).Look(n.ctx, time.Now().Add(time.Second))

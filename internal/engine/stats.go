@@ -118,7 +118,7 @@ func (e *Engine) Stats() Stats {
 	s := Stats{
 		Node: node, Scoring: e.scoring.Stats(), TakesWrites: e.TakesWrites() == nil,
 		ApplyLag: node.CommitIndex - min(node.CommitIndex, node.AppliedIndex), Serving: e.Serving() == nil, Leader: e.Node.IsLeader(),
-		MemoryFull: e.Memory.Full.Load(), DropWaits: e.dropWaits.Load(), MaxMemory: e.Memory.Limit, Faults: e.local.faults.n.Load(),
+		MemoryFull: e.Memory.Full.Load(), DropWaits: e.dropWaits.Load() || e.Lakes.DropWaits(), MaxMemory: e.Memory.Limit, Faults: e.local.faults.n.Load(),
 		Interactions: h.Rows, DroppedRows: h.DroppedRows, Customers: h.Customers, CustomersOnDisk: h.OnDisk, CustomerReads: h.DiskReads, Summaries: h.Summaries,
 		EvictedSummaries: h.EvictedSummaries, HistoryBytes: h.DiskBytes, HistoryDamaged: h.Damaged, Erasures: h.Erasures, Lake: e.Lakes.Stats(),
 	}

@@ -147,3 +147,22 @@ func Expire(ctx context.Context, store objectstore.Store, tenant string, before 
 	}
 	return err
 }
+
+// Loss returns the share of a tenant's table that Expire would delete, by the size of the files.
+// Of the two tables it takes the one that loses more.
+func Loss(ctx context.Context, store objectstore.Store, tenant string, before decision.Date) (most float64, err error) {
+	for _, table := range [...]string{interactions, decisions} {
+		all, err := files(ctx, store, table, tenant)
+		if err != nil {
+			return 0, err
+		}
+		var old, size int64
+		for i := range all {
+			if size += all[i].Size; all[i].Day < before {
+				old += all[i].Size
+			}
+		}
+		most = max(most, float64(old)/float64(max(size, 1)))
+	}
+	return most, nil
+}

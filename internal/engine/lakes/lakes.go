@@ -68,9 +68,11 @@ type Lakes struct {
 	config    Config
 	store     objectstore.Store // nil: none
 	decisions *decisionlog.Log
+	maxDrop   float64 // the largest share of a tenant's files that fewer days may drop at once
 
 	failures, rows atomic.Uint64
 	failing        atomic.Bool  // the last writing of the history failed
+	dropWaits      atomic.Bool  // fewer days wait for a higher maxDrop
 	found          atomic.Value // the id of the lake that this node has found at the location
 }
 
@@ -86,6 +88,9 @@ func (l *Lakes) Stats() Stats {
 	return Stats{Failing: l.failing.Load() && l.Leads(), Failures: l.failures.Load(), Rows: l.rows.Load()}
 }
 
+// DropWaits reports whether this node leads, and its Days wait since they would drop too much.
+func (l *Lakes) DropWaits() bool { return l.dropWaits.Load() && l.Leads() }
+
 // Open returns the store of a configuration, nil without one.
 func Open(c *Config) (objectstore.Store, error) {
 	if c.Location == "" || c.Location == Off {
@@ -99,8 +104,8 @@ func Open(c *Config) (objectstore.Store, error) {
 }
 
 // New returns what writes a node's part of the lake.
-func New(on *core.Core, config Config, store objectstore.Store, decisions *decisionlog.Log) *Lakes {
-	return &Lakes{Core: on, config: config, store: store, decisions: decisions}
+func New(on *core.Core, config Config, store objectstore.Store, decisions *decisionlog.Log, maxDrop float64) *Lakes {
+	return &Lakes{Core: on, config: config, store: store, decisions: decisions, maxDrop: maxDrop}
 }
 
 // state is what the cluster knows of the lake.
@@ -112,6 +117,8 @@ const markerName = "lake.json"
 type marker struct {
 	ID     string `json:"id"`
 	Format int    `json:"format"`
+	// Days is the Config.Days that is in force.
+	Days int `json:"days,omitempty"`
 }
 
 const format = 1
@@ -137,32 +144,34 @@ func (l *Lakes) readMarker(ctx context.Context) (*marker, error) {
 	return &m, nil
 }
 
-func (l *Lakes) writeMarker(ctx context.Context, id string) error {
-	text, err := json.Marshal(marker{ID: id, Format: format})
+func (w *Writer) writeMarker(ctx context.Context, m *marker) error {
+	ctx, cancel := context.WithTimeout(ctx, lakefile.PutTime)
+	defer cancel()
+	text, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
-	return l.store.Put(ctx, markerName, strings.NewReader(string(text)), int64(len(text)))
+	return w.store.Put(ctx, markerName, strings.NewReader(string(text)), int64(len(text)))
 }
 
 var errUnmarked = errors.New("the leader has not written into --lake yet")
 
-// check is nil when the location has the cluster's lake.
-func (l *Lakes) check(ctx context.Context) error {
+// check returns the marker if the location has the cluster's lake.
+func (l *Lakes) check(ctx context.Context) (*marker, error) {
 	m, err := l.readMarker(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	switch s := l.state(); {
 	case m == nil && len(s.Positions) == 0 && l.found.Load() != s.ID: // new, and nothing is complete
-		return errUnmarked
+		return nil, errUnmarked
 	case m == nil:
-		return fmt.Errorf("--lake is %s, which does not have the cluster's lake (%s) any more: is it mounted? To begin another lake, start the nodes with --lake %s first", l.config.Location, s.ID, Off)
+		return nil, fmt.Errorf("--lake is %s, which does not have the cluster's lake (%s) any more: is it mounted? To begin another lake, start the nodes with --lake %s first", l.config.Location, s.ID, Off)
 	case m.ID != s.ID:
-		return fmt.Errorf("--lake is %s, which has the lake %s of another cluster or from before: choose an empty place", l.config.Location, m.ID)
+		return nil, fmt.Errorf("--lake is %s, which has the lake %s of another cluster or from before: choose an empty place", l.config.Location, m.ID)
 	}
 	l.found.Store(m.ID)
-	return nil
+	return m, nil
 }
 
 // ShipDecisions writes the decisions that this node logged.
@@ -176,7 +185,7 @@ func (l *Lakes) ShipDecisions(ctx context.Context) {
 	checked := false
 	err := l.decisions.Ship(ctx, func(tenant, name string, read func(func(*decisionlog.Record) error) error) error {
 		if !checked {
-			if err := l.check(ctx); err != nil {
+			if _, err := l.check(ctx); err != nil {
 				return err
 			}
 			checked = true

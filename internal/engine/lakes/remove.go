@@ -81,18 +81,55 @@ func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err erro
 // expire deletes once a day what is older than the lake is to have it.
 func (w *Writer) expire(ctx context.Context) error {
 	today := w.dates.today(w.Node.LogTime())
-	if w.config.Days == 0 || w.expired == today {
+	if w.expired == today {
 		return nil
 	}
-	before := today - decision.Date(w.config.Days)
-	for _, t := range sorted(w.Machine.Directory.Tenants()) {
-		if err := lakefile.Expire(ctx, w.store, t.ID, before); err != nil {
-			return err
+	days, err := w.daysInForce(ctx)
+	if err != nil {
+		return err
+	}
+	if days > 0 {
+		before := today - decision.Date(days)
+		for _, t := range sorted(w.Machine.Directory.Tenants()) {
+			if err := lakefile.Expire(ctx, w.store, t.ID, before); err != nil {
+				return err
+			}
 		}
+		w.Log.Info().Stringer("before", before).Msg("the old days of the lake are deleted")
 	}
 	w.expired = today
-	w.Log.Info().Stringer("before", before).Msg("the old days of the lake are deleted")
 	return nil
+}
+
+// daysInForce returns the configured days and notes them in the marker. If they would drop too
+// much at once, it returns those from before.
+func (w *Writer) daysInForce(ctx context.Context) (int, error) {
+	m, err := w.check(ctx)
+	if err != nil {
+		return 0, err
+	}
+	want := w.config.Days
+	if want == m.Days {
+		return want, nil
+	}
+	if want > 0 && (m.Days == 0 || want < m.Days) {
+		today := decision.DateOf(decision.Time(max(w.Node.LogTime()))) // the latest that the calendar may come to
+		for _, t := range sorted(w.Machine.Directory.Tenants()) {
+			loss, err := lakefile.Loss(ctx, w.store, t.ID, today-decision.Date(want))
+			if err != nil {
+				return 0, err
+			}
+			if loss > w.maxDrop {
+				w.dropWaits.Store(true)
+				w.Log.Warn().Str("tenant", t.ID).Int("daysBefore", m.Days).Msgf(
+					"--lake-days %d would drop %.0f %% of a tenant's interactions or decisions from the lake at once: the limit before stays in force; to let this happen, start the nodes with a higher --max-drop", want, 100*loss)
+				return m.Days, nil
+			}
+		}
+	}
+	w.dropWaits.Store(false)
+	m.Days = want
+	return want, w.writeMarker(ctx, m)
 }
 
 // timeToTrust is how long a leader waits before it deletes by a time that has stepped, in milliseconds.

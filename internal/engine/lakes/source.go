@@ -27,7 +27,7 @@ func (l *Lakes) Outcomes(ctx context.Context, tenant string, p Period) (*Outcome
 	if l.store == nil {
 		return nil, decision.Errorf(decision.KindUnprocessable, "this node has no lake; start it with --lake")
 	}
-	if err := l.check(ctx); err != nil {
+	if _, err := l.check(ctx); err != nil {
 		return nil, l.unreadable(err)
 	}
 	if l.state().Leaving(tenant) {

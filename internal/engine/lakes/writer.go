@@ -43,6 +43,7 @@ type progress struct {
 // NewWriter returns a writer for a term that begins.
 func NewWriter(l *Lakes) *Writer {
 	l.failing.Store(false)
+	l.dropWaits.Store(false)
 	return &Writer{Lakes: l, store: leading{l.store, l.Core}, began: time.Now(), tenants: map[uint32]*progress{}}
 }
 
@@ -122,7 +123,7 @@ func do(ctx context.Context, on *core.Core, kind command.Kind, c any) error {
 // move records what was done to the files, if the location still has the lake. An empty mount
 // point takes any file, and has nothing to remove.
 func (w *Writer) move(ctx context.Context, m lake.Move) error {
-	if err := w.check(ctx); err != nil {
+	if _, err := w.check(ctx); err != nil {
 		return err
 	}
 	m.ID = w.state().ID
@@ -131,9 +132,9 @@ func (w *Writer) move(ctx context.Context, m lake.Move) error {
 
 // identify makes sure that the location has the cluster's lake. It marks an empty place for a new one.
 func (w *Writer) identify(ctx context.Context) error {
-	err := w.check(ctx)
+	_, err := w.check(ctx)
 	if errors.Is(err, errUnmarked) {
-		err = w.writeMarker(ctx, w.state().ID)
+		err = w.writeMarker(ctx, &marker{ID: w.state().ID, Format: format, Days: w.config.Days})
 	}
 	if err != nil || w.known {
 		return err

@@ -1,9 +1,15 @@
 package engine
 
 import (
+	"path"
 	"testing"
+	"time"
 
+	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/engine/lakes"
+	"github.com/praetor-engine/praetor/internal/lakefile"
+	"github.com/praetor-engine/praetor/internal/objectstore"
 	"github.com/praetor-engine/praetor/internal/part/lake"
 )
 
@@ -47,5 +53,61 @@ func TestALargeDropFromTheLakeWaits(t *testing.T) {
 		if ids, _ := inLake(t, dir, n.tenant); len(ids) != step.rows || n.Stats().DropWaits != step.waits {
 			t.Fatalf("got %d interactions and waits %v, want %+v", len(ids), n.Stats().DropWaits, step)
 		}
+	}
+}
+
+// writer returns one for a node that writes no lake by itself.
+func (n *node) writer(dir string) (*lakes.Lakes, *lakes.Writer) {
+	config := lakes.DefaultConfig()
+	config.Location, config.Limits.Rows = dir, 40
+	store, err := lakes.Open(&config)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	l := lakes.New(n.Core, config, store, nil, DefaultMaxDrop)
+	return l, lakes.NewWriter(l)
+}
+
+// A removal that was asked for while the clock was ahead does not wait for that date.
+func TestLakeForgetsAfterAClockWasAhead(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := fresh(t)
+	n.record(mixed(70)...)
+	_, w := n.writer(dir)
+	right := time.Now().AddDate(-1, 0, 0) // the log is a year ahead
+	w.Look(n.ctx, right)
+	must1(n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"))
+	w.Look(n.ctx, right.Add(time.Minute))
+	if len(n.lake().Removals) != 1 {
+		t.Fatal("the removal was done at once, while a node may be writing decisions from before")
+	}
+	for i := range 6 {
+		w.Look(n.ctx, right.Add(time.Duration(i+1)*10*time.Minute))
+	}
+	if ids, _ := inLake(t, dir, n.tenant); len(ids) != 60 || len(n.lake().Removals) != 0 {
+		t.Errorf("an hour later: got %d interactions and the removals %v, want 60 and none", len(ids), n.lake().Removals)
+	}
+}
+
+// A decision with a date in the future was made before its customer's erasure.
+func TestLakeForgetsDecisionsOfAClockThatWasAhead(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := fresh(t, into(dir))
+	n.twoWritings()
+	store, err := objectstore.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, customer := range []string{"ann", "bob"} {
+		must1(lakefile.WriteDecisions(n.ctx, store, n.tenant, customer, func(f func(*decisionlog.Record) error) error {
+			return f(&decisionlog.Record{Type: decisionlog.TypeDecision, CustomerID: customer, At: now() + 365*24*oneHour})
+		}))
+	}
+	must1(n.Outcomes.EraseCustomer(n.ctx, n.w(), "ann"))
+	until(t, n.ctx, func() bool { return len(n.lake().Removals) == 0 })
+	if got, err := store.List(n.ctx, "decisions/"); err != nil || len(got) != 1 || path.Base(got[0].Name) != "bob.parquet" {
+		t.Errorf("got %v, %v, want the file of bob alone", got, err)
 	}
 }

@@ -15,6 +15,9 @@ import (
 // place in the log and a time.
 type Removal struct {
 	Customers, Imports map[string]Before
+	// Now is the present time. A decision with a later one is from a clock that was ahead, and counts
+	// as made before the erasure.
+	Now decision.Time
 }
 
 // Before is what the rows to be removed are before.
@@ -60,7 +63,7 @@ func (r *Removal) Apply(ctx context.Context, store objectstore.Store, f *File) (
 	if f.Table == decisions {
 		return rewrite(ctx, store, f, func(d *Decision) bool {
 			b, ok := r.Customers[d.CustomerID]
-			return ok && decision.Time(d.Timestamp) < b.At
+			return ok && (decision.Time(d.Timestamp) < b.At || r.Now != 0 && decision.Time(d.Timestamp) > r.Now)
 		}, "customerId")
 	}
 	return rewrite(ctx, store, f, func(i *Interaction) bool {

@@ -52,16 +52,19 @@ func (w *Writer) remove(ctx context.Context, now time.Time) error {
 // not in it: a node may be writing decisions from before.
 func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err error) {
 	all := w.state().Removals
-	if len(all) == 0 || decision.TimeOf(now.Add(-w.config.RemoveAfter)) < all[0].At {
+	gap := w.config.RemoveAfter / 6
+	if now.Sub(w.ages.since) >= gap {
+		w.ages = ages{old: w.ages.seen, seen: w.state().Sequence, since: now}
+	}
+	if len(all) == 0 || !w.ages.waited(&all[0], now, w.config.RemoveAfter) {
 		return false, w.expire(ctx)
 	}
-	s := &sweep{tenant: all[0].TenantID}
-	latest := decision.TimeOf(now.Add(-w.config.RemoveAfter / 6))
+	s := &sweep{tenant: all[0].TenantID, what: lakefile.Removal{Now: decision.TimeOf(now)}}
 	for _, r := range all {
 		if r.TenantID != s.tenant {
 			continue
 		}
-		if r.At > latest {
+		if !w.ages.waited(&r, now, gap) {
 			break
 		}
 		s.through = r.Sequence
@@ -76,6 +79,23 @@ func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err erro
 		w.sweep = s
 	}
 	return true, err
+}
+
+// ages tells the age of removals with a date in the future, from a clock that was ahead. It goes by
+// their sequence and the monotonic clock.
+type ages struct {
+	old   uint64 // up to this one, no node is still writing decisions from before
+	seen  uint64 // the newest one at the time since
+	since time.Time
+}
+
+// waited reports whether a removal has waited for a duration. One with a date in the future waits
+// only as long as it must.
+func (a *ages) waited(r *lake.Removal, now time.Time, d time.Duration) bool {
+	if r.At > decision.TimeOf(now) {
+		return r.Sequence <= a.old
+	}
+	return r.At <= decision.TimeOf(now.Add(-d))
 }
 
 // expire deletes once a day what is older than the lake is to have it.

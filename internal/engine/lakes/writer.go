@@ -30,6 +30,7 @@ type Writer struct {
 	due     time.Time
 	tenants map[uint32]*progress
 	sweep   *sweep
+	ages    ages
 	expired decision.Date // when old files were last looked for
 	dates   calendar
 }
@@ -44,7 +45,10 @@ type progress struct {
 func NewWriter(l *Lakes) *Writer {
 	l.failing.Store(false)
 	l.dropWaits.Store(false)
-	return &Writer{Lakes: l, store: leading{l.store, l.Core}, began: time.Now(), tenants: map[uint32]*progress{}}
+	return &Writer{
+		Lakes: l, store: leading{l.store, l.Core}, began: time.Now(), tenants: map[uint32]*progress{},
+		ages: ages{seen: l.state().Sequence}, // these are old when Succession is over
+	}
 }
 
 // leading is a store that only the leader changes.

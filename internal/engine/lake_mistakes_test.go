@@ -2,9 +2,11 @@ package engine
 
 import (
 	"path"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/lakes"
@@ -109,5 +111,47 @@ func TestLakeForgetsDecisionsOfAClockThatWasAhead(t *testing.T) {
 	until(t, n.ctx, func() bool { return len(n.lake().Removals) == 0 })
 	if got, err := store.List(n.ctx, "decisions/"); err != nil || len(got) != 1 || path.Base(got[0].Name) != "bob.parquet" {
 		t.Errorf("got %v, %v, want the file of bob alone", got, err)
+	}
+}
+
+// What was removed from the lake after a backup is written again when the backup is restored.
+func TestLakeGetsBackWhatARestoreBringsBack(t *testing.T) {
+	t.Parallel()
+	for name, mistake := range map[string]func(*node) error{
+		"a deleted tenant": func(n *node) error { _, err := n.Access.DeleteTenant(n.ctx, core.Write{}, n.tenant); return err },
+		"an undone import": func(n *node) error { _, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "july"); return err },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			n := fresh(t, into(dir))
+			record := func(rows int) []byte {
+				all := mixed(rows)
+				for i := 0; i < rows; i += 2 {
+					all[i].ImportID, all[i].At = "july", int64(now())-int64(i%3)*int64(24*oneHour)
+				}
+				n.record(all...)
+				n.twoWritings()
+				return n.backup()
+			}
+			older, newer := record(10), record(100)
+			if err := mistake(n); err != nil {
+				t.Fatal(err)
+			}
+			until(t, n.ctx, func() bool { return len(n.lake().Removals) == 0 })
+			for earlier, backup := range [][]byte{newer, older} {
+				n.stop()
+				n = fromBackup(t, backup, uint8(earlier))
+				l, w := n.writer(dir)
+				all := lakes.Period{To: decision.DateOf(now()) + 1}
+				_, err := l.Outcomes(n.ctx, n.tenant, all)
+				w.Look(n.ctx, time.Now())
+				if got, _ := inLake(t, dir, n.tenant); !slices.Equal(got, n.history()) {
+					t.Fatalf("restore %d: the lake has %d interactions, want the history's %d", earlier, len(got), n.count())
+				}
+				wantError(t, "Outcomes() before a writing", err, decision.KindUnprocessable, "")
+				must1(l.Outcomes(n.ctx, n.tenant, all))
+			}
+		})
 	}
 }

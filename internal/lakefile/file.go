@@ -60,7 +60,8 @@ func files(ctx context.Context, store objectstore.Store, table, tenant string) (
 
 // after returns the log index after which an interactions' file begins.
 func (f *File) after() (uint64, bool) {
-	n, err := strconv.ParseUint(f.Part, 16, 64)
+	index, _, _ := strings.Cut(f.Part, "-") // see Refill
+	n, err := strconv.ParseUint(index, 16, 64)
 	return n, err == nil && f.Table == interactions
 }
 

@@ -36,6 +36,7 @@ type Range struct {
 	Rows    int
 	Full    bool // it reached the limits; more may follow
 	days    []decision.Date
+	suffix  string // of the files' names
 }
 
 var errFull = errors.New("the range is full")
@@ -147,7 +148,7 @@ func (r *Range) writeDays(ctx context.Context, store objectstore.Store, history 
 		if err := outputs[i].close(); err != nil {
 			return nil, err
 		}
-		f := File{Table: interactions, Tenant: r.Tenant, Day: day, Part: fmt.Sprintf("%016x", r.After)}
+		f := File{Table: interactions, Tenant: r.Tenant, Day: day, Part: fmt.Sprintf("%016x%s", r.After, r.suffix)}
 		f.Name, f.Size = fileName(f.Table, f.Tenant, f.Day, f.Part), int64(outputs[i].Len())
 		if err := put(ctx, store, f.Name, outputs[i].Bytes()); err != nil {
 			return nil, err

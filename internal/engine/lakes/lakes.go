@@ -119,6 +119,10 @@ type marker struct {
 	Format int    `json:"format"`
 	// Days is the Config.Days that is in force.
 	Days int `json:"days,omitempty"`
+	// Cluster is the id of the cluster whose history the complete files have. A restored one has another.
+	Cluster string `json:"cluster,omitempty"`
+	// Removed is the sequence of the newest removal that was begun.
+	Removed uint64 `json:"removed,omitempty"`
 }
 
 const format = 1

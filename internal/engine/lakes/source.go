@@ -27,8 +27,12 @@ func (l *Lakes) Outcomes(ctx context.Context, tenant string, p Period) (*Outcome
 	if l.store == nil {
 		return nil, decision.Errorf(decision.KindUnprocessable, "this node has no lake; start it with --lake")
 	}
-	if _, err := l.check(ctx); err != nil {
+	m, err := l.check(ctx)
+	if err != nil {
 		return nil, l.unreadable(err)
+	}
+	if l.restored(m) {
+		return nil, decision.Errorf(decision.KindUnprocessable, "the lake was not compared with the history since the restore, and may lack rows; train on the history, or later")
 	}
 	if l.state().Leaving(tenant) {
 		return nil, decision.Errorf(decision.KindUnprocessable, "the lake has nothing of this tenant until the files of a deleted one with its id are removed; train on the history, or later")
@@ -44,7 +48,6 @@ func (l *Lakes) Outcomes(ctx context.Context, tenant string, p Period) (*Outcome
 			o.without.Add(r.CustomerID, r.ImportID, lakefile.Before{Index: r.Before, At: r.At})
 		}
 	}
-	var err error
 	if o.files, err = lakefile.Days(ctx, l.store, tenant, p.From, p.To); err != nil {
 		return nil, l.unreadable(err)
 	}

@@ -135,22 +135,27 @@ func (w *Writer) move(ctx context.Context, m lake.Move) error {
 }
 
 // identify makes sure that the location has the cluster's lake. It marks an empty place for a new one.
-func (w *Writer) identify(ctx context.Context) error {
-	_, err := w.check(ctx)
+func (w *Writer) identify(ctx context.Context) (*marker, error) {
+	m, err := w.check(ctx)
 	if errors.Is(err, errUnmarked) {
-		err = w.writeMarker(ctx, &marker{ID: w.state().ID, Format: format, Days: w.config.Days})
+		m = &marker{ID: w.state().ID, Format: format, Days: w.config.Days, Cluster: w.Node.Status().Cluster}
+		err = w.writeMarker(ctx, m)
 	}
 	if err != nil || w.known {
-		return err
+		return m, err
 	}
 	// An earlier command whose answer got lost is applied by now, or never will be: a file must
 	// not grow after its end was agreed on.
-	return w.move(ctx, lake.Move{})
+	return m, w.move(ctx, lake.Move{})
 }
 
 // write writes what was recorded since the last time.
 func (w *Writer) write(ctx context.Context, now time.Time) error {
-	if err := w.identify(ctx); err != nil {
+	m, err := w.identify(ctx)
+	if err == nil && (m.Cluster == "" || w.restored(m)) { // an older build did not note restores
+		err = w.refill(ctx, m)
+	}
+	if err != nil {
 		return err
 	}
 	w.known = true
@@ -181,11 +186,15 @@ func sorted(tenants map[string]catalogue.Tenant) []catalogue.Tenant {
 	return all
 }
 
-// tenant writes a tenant's ranges: some that are complete, and the one that goes on.
-func (w *Writer) tenant(ctx context.Context, t *catalogue.Tenant, upTo uint64, now time.Time) error {
-	history := func(ctx context.Context, after, upTo uint64, f func(*decision.Outcome) error) error {
+func (w *Writer) history(t *catalogue.Tenant) lakefile.History {
+	return func(ctx context.Context, after, upTo uint64, f func(*decision.Outcome) error) error {
 		return w.Machine.History.ScanFrom(ctx, t.Ordinal, after, upTo, f)
 	}
+}
+
+// tenant writes a tenant's ranges: some that are complete, and the one that goes on.
+func (w *Writer) tenant(ctx context.Context, t *catalogue.Tenant, upTo uint64, now time.Time) error {
+	history := w.history(t)
 	for {
 		position := w.state().Position(t.Ordinal)
 		p, err := w.progress(ctx, t, position.Through)

@@ -1,0 +1,57 @@
+package lakes
+
+import (
+	"context"
+	"math"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/lakefile"
+)
+
+// restored reports whether the cluster has gone back to a backup, or to older volumes, since the
+// marker was written. Rows that the history has again may have been removed from complete files.
+func (l *Lakes) restored(m *marker) bool {
+	return m.Cluster != "" && m.Cluster != l.Node.Status().Cluster || m.Removed > l.state().Sequence
+}
+
+// noteRemovals notes in the marker that files are about to lose rows.
+func (w *Writer) noteRemovals(ctx context.Context, sequence uint64) error {
+	m, err := w.check(ctx)
+	if err != nil || m.Removed >= sequence {
+		return err
+	}
+	m.Removed = sequence
+	return w.writeMarker(ctx, m)
+}
+
+// refill writes what the history has and the complete files lack. The marker changes last, so a
+// new leader begins again.
+func (w *Writer) refill(ctx context.Context, m *marker) error {
+	days, first := m.Days, decision.Date(math.MinInt32)
+	if days == 0 && m.Cluster == "" {
+		days = w.config.Days // an older build did not note them
+	}
+	if days > 0 {
+		first = w.dates.today(w.Node.LogTime()) - decision.Date(days)
+	}
+	w.sweep = nil // it does not know the new files
+	for _, t := range sorted(w.Machine.Directory.Tenants()) {
+		floor := w.Machine.History.Floor(t.Ordinal)
+		r := lakefile.Refill{Tenant: t.ID, After: floor, Through: w.state().Position(t.Ordinal).Through, First: first, Limits: w.config.Limits}
+		rows, err := r.Write(ctx, w.store, w.history(&t))
+		w.rows.Add(uint64(rows))
+		if err != nil {
+			return err
+		}
+		if rows > 0 && floor > 0 {
+			w.Log.Warn().Str("tenant", t.ID).Int("rows", rows).Msg("the lake lacked interactions, and has them again; it may also lack older ones, which the history has dropped: take those from your own copy of the lake")
+		} else if rows > 0 {
+			w.Log.Info().Str("tenant", t.ID).Int("rows", rows).Msg("the lake lacked interactions, and has them again")
+		}
+	}
+	if _, err := w.check(ctx); err != nil { // see move
+		return err
+	}
+	m.Cluster, m.Removed = w.Node.Status().Cluster, min(m.Removed, w.state().Sequence)
+	return w.writeMarker(ctx, m)
+}

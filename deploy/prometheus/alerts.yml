@@ -145,6 +145,14 @@ groups:
           summary: "The lake lags by {{ $value | humanizeDuration }}"
           runbook: docs/runbook.md#praetorlakelags
 
+      - alert: PraetorLakeFails
+        expr: praetor_lake_failing == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write into the lake"
+          runbook: docs/runbook.md#praetorlakelags
+
       - alert: PraetorMemoryFull
         expr: praetor_memory_full == 1
         labels: {severity: critical}

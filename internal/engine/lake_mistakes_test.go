@@ -1,11 +1,14 @@
 package engine
 
 import (
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/engine/core"
@@ -13,6 +16,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/lakefile"
 	"github.com/praetor-engine/praetor/internal/objectstore"
 	"github.com/praetor-engine/praetor/internal/part/lake"
+	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
 func (n *node) lake() *lake.State { return core.Part[*lake.Lake](n.Core).State() }
@@ -154,4 +158,26 @@ func TestLakeGetsBackWhatARestoreBringsBack(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A node that cannot write its decisions says so, although the history is written.
+func TestLakeFailsWhileDecisionsCannotBeWritten(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	obstacle := filepath.Join(dir, "decisions")
+	if err := os.WriteFile(obstacle, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := fresh(t, into(dir), func(c *Config) { c.Decisions.FileAge, c.Decisions.Flush = 20*time.Millisecond, time.Millisecond })
+	m := n.model("line", decision.LogisticRegression, "modelState", `{"bias":0,"weights":{"x":1}}`)
+	n.log(catalogue.DecisionLogOf{ModelID: m.ID}, true, 100)
+	n.rankLogged(m.ID, "dec_1", "ann", number("x", 1), []scoring.Offer{{ID: "a"}, {ID: "b"}})
+	until(t, n.ctx, func() bool { return n.Stats().Lake.Failures > 1 })
+	if !n.Stats().Lake.Failing {
+		t.Error("got no sign of the failure")
+	}
+	if err := os.Remove(obstacle); err != nil {
+		t.Fatal(err)
+	}
+	until(t, n.ctx, func() bool { return !n.Stats().Lake.Failing })
 }

@@ -72,20 +72,21 @@ type Lakes struct {
 
 	failures, rows atomic.Uint64
 	failing        atomic.Bool  // the last writing of the history failed
+	unshipped      atomic.Bool  // the last writing of this node's decisions failed
 	dropWaits      atomic.Bool  // fewer days wait for a higher maxDrop
 	found          atomic.Value // the id of the lake that this node has found at the location
 }
 
 // Stats are a node's figures since its start.
 type Stats struct {
-	Failing  bool   `metric:"lake_failing" help:"1 when this node leads and its last writing of the history into the lake failed."`
+	Failing  bool   `metric:"lake_failing" help:"1 when this node's last writing into the lake failed: of its decisions, or as the leader of the history."`
 	Failures uint64 `metric:"lake_failures_total" help:"Writings into the lake that failed."`
 	Rows     uint64 `metric:"lake_rows_total" help:"Interactions and decisions that this node wrote into the lake; those of files that were written again too."`
 }
 
 // Stats returns them.
 func (l *Lakes) Stats() Stats {
-	return Stats{Failing: l.failing.Load() && l.Leads(), Failures: l.failures.Load(), Rows: l.rows.Load()}
+	return Stats{Failing: l.failing.Load() && l.Leads() || l.unshipped.Load() && l.state().ID != "", Failures: l.failures.Load(), Rows: l.rows.Load()}
 }
 
 // DropWaits reports whether this node leads, and its Days wait since they would drop too much.
@@ -178,6 +179,8 @@ func (l *Lakes) check(ctx context.Context) (*marker, error) {
 	return m, nil
 }
 
+var errMoving = errors.New("its move is not finished")
+
 // ShipDecisions writes the decisions that this node logged.
 func (l *Lakes) ShipDecisions(ctx context.Context) {
 	if l.store == nil || l.state().ID == "" || l.Ready() != nil {
@@ -198,13 +201,14 @@ func (l *Lakes) ShipDecisions(ctx context.Context) {
 			return nil // deleted, and its files will be
 		}
 		if l.Machine.Directory.Tenants()[tenant].Place == catalogue.Entering {
-			return fmt.Errorf("the move of tenant %s is not finished", tenant) // see Writer.write
+			return fmt.Errorf("tenant %s: %w", tenant, errMoving) // see Writer.write
 		}
 		rows, err := lakefile.WriteDecisions(ctx, l.store, tenant, name, read)
 		l.rows.Add(uint64(rows))
 		return err
 	})
 	if !errors.Is(err, errUnmarked) {
+		l.unshipped.Store(err != nil && !errors.Is(err, errMoving))
 		l.note(ctx, err, "decisions cannot be written into the lake; trying again")
 	}
 }

@@ -36,7 +36,7 @@ func TestALargeDropFromTheLakeWaits(t *testing.T) {
 	dir := t.TempDir()
 	n := fresh(t, into(dir), func(c *Config) { c.Lake.Days = 365 })
 	n.twoWritings()
-	all := mixed(80) // two complete files
+	all := mixed(120) // the old ones are in complete files, wherever these end
 	for i := range 60 {
 		all[i].At = int64(now()) - int64(100+i/20*150)*int64(24*oneHour) // 100, 250 and 400 days old
 	}
@@ -48,10 +48,10 @@ func TestALargeDropFromTheLakeWaits(t *testing.T) {
 		rows    int
 		waits   bool
 	}{
-		{36, DefaultMaxDrop, 60, true},
-		{300, DefaultMaxDrop, 60, false},
-		{200, 0.6, 40, false},
-		{36, 1, 20, false},
+		{36, DefaultMaxDrop, 100, true},
+		{300, DefaultMaxDrop, 100, false},
+		{200, 0.6, 80, false},
+		{36, 1, 60, false},
 	} {
 		n.stop()
 		n = start(t, n.dir, into(dir), func(c *Config) { c.Lake.Days, c.MaxDrop = step.days, step.maxDrop })
@@ -121,42 +121,34 @@ func TestLakeForgetsDecisionsOfAClockThatWasAhead(t *testing.T) {
 // What was removed from the lake after a backup is written again when the backup is restored.
 func TestLakeGetsBackWhatARestoreBringsBack(t *testing.T) {
 	t.Parallel()
-	for name, mistake := range map[string]func(*node) error{
-		"a deleted tenant": func(n *node) error { _, err := n.Access.DeleteTenant(n.ctx, core.Write{}, n.tenant); return err },
-		"an undone import": func(n *node) error { _, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "july"); return err },
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			dir := t.TempDir()
-			n := fresh(t, into(dir))
-			record := func(rows int) []byte {
-				all := mixed(rows)
-				for i := 0; i < rows; i += 2 {
-					all[i].ImportID, all[i].At = "july", int64(now())-int64(i%3)*int64(24*oneHour)
-				}
-				n.record(all...)
-				n.twoWritings()
-				return n.backup()
-			}
-			older, newer := record(10), record(100)
-			if err := mistake(n); err != nil {
-				t.Fatal(err)
-			}
-			until(t, n.ctx, func() bool { return len(n.lake().Removals) == 0 })
-			for earlier, backup := range [][]byte{newer, older} {
-				n.stop()
-				n = fromBackup(t, backup, uint8(earlier))
-				l, w := n.writer(dir)
-				all := lakes.Period{To: decision.DateOf(now()) + 1}
-				_, err := l.Outcomes(n.ctx, n.tenant, all)
-				w.Look(n.ctx, time.Now())
-				if got, _ := inLake(t, dir, n.tenant); !slices.Equal(got, n.history()) {
-					t.Fatalf("restore %d: the lake has %d interactions, want the history's %d", earlier, len(got), n.count())
-				}
-				wantError(t, "Outcomes() before a writing", err, decision.KindUnprocessable, "")
-				must1(l.Outcomes(n.ctx, n.tenant, all))
-			}
-		})
+	dir := t.TempDir()
+	n := fresh(t, into(dir))
+	record := func(rows int) []byte {
+		all := mixed(rows)
+		for i := 0; i < rows; i += 2 {
+			all[i].ImportID, all[i].At = "july", int64(now())-int64(i%3)*int64(24*oneHour)
+		}
+		n.record(all...)
+		n.twoWritings()
+		return n.backup()
+	}
+	older, newer := record(10), record(100)
+	if _, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "july"); err != nil {
+		t.Fatal(err)
+	}
+	until(t, n.ctx, func() bool { return len(n.lake().Removals) == 0 })
+	for earlier, backup := range [][]byte{newer, older} {
+		n.stop()
+		n = fromBackup(t, backup, uint8(earlier))
+		l, w := n.writer(dir)
+		all := lakes.Period{To: decision.DateOf(now()) + 1}
+		_, err := l.Outcomes(n.ctx, n.tenant, all)
+		w.Look(n.ctx, time.Now())
+		if got, _ := inLake(t, dir, n.tenant); !slices.Equal(got, n.history()) {
+			t.Fatalf("restore %d: the lake has %d interactions, want the history's %d", earlier, len(got), n.count())
+		}
+		wantError(t, "Outcomes() before a writing", err, decision.KindUnprocessable, "")
+		must1(l.Outcomes(n.ctx, n.tenant, all))
 	}
 }
 

@@ -413,7 +413,18 @@ state("a mailing does not put the worst offer first, nor does it make the best e
   await says("today", /best stands out above the average of its channels[^]*\nbest\s[^]*\nfair\s[^]*\npoor\s/);
   await click("Compare by value");
   for (const name of ["best", "fair"]) await page.getByLabel(`Value of a yes to ${name}`).fill("10");
-  await says("", /\s12\d\.\d\d\s+as shown 108\.75/, /\s8\d\.\d\d\s+as shown 160\.00/);
+  await says("", /\s12\d\.\d\d\s+as shown 108\.75/, /\s8\d\.\d\d\s+a guess for mail\s+as shown 160\.00/);
+});
+
+state("an offer that suits one channel does not stand out, and earns less at the mix of the shop", async ({ page, api, says, click }) => {
+  for (const [offerId, channelId, n, rate] of [["gold", "app", 300, 40], ["gold", "web", 100, 3], ["basic", "app", 300, 20], ["basic", "web", 900, 20]]) {
+    await api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `${offerId}-${channelId}-${i}`, offerId, channelId, outcome: i % 100 < rate ? "accept" : "dismiss" })) });
+  }
+  await page.reload();
+  assert.doesNotMatch(await says("today", /no offer stands out: gold is better than basic in app and basic is better than gold in web/), /gold stands out/);
+  await click("Compare by value");
+  for (const name of ["gold", "basic"]) await page.getByLabel(`Value of a yes to ${name}`).fill("1");
+  await says("", /\s16\.8\d\s+as shown 30\.75/, /\s20\.00\s+as shown 20\.00/);
 });
 
 state("no offer stands out by the channel of the checkout", async ({ page, api, says }) => {

@@ -343,8 +343,9 @@ function anyShop(random, kind) {
 
 /** The offer that the page names, and its first row. */
 function shown(report) {
-  const all = report(7), turn = change(withoutNew(all).days, all.previous).days, { rank } = baseline(all);
-  return { named: leader(all, report(2), turn ? report(turn) : undefined).winner?.offerId, first: all.data.reduce((a, b) => (rank(b) > rank(a) ? b : a)).offerId };
+  const all = report(7), turn = change(withoutNew(all).days, all.previous).days, { rank, atMix } = baseline(all);
+  const top = (by) => all.data.reduce((a, b) => (by(b) > by(a) ? b : a)).offerId;
+  return { named: leader(all, report(2), turn ? report(turn) : undefined).winner?.offerId, first: top(rank), earns: atMix(all.data[0]) && top((o) => atMix(o).share) };
 }
 
 // The figures in docs/console.md are those of WEEKS=500.
@@ -353,7 +354,7 @@ test("in any shop an offer below the average seldom leads, and a clear best one 
   const got = Object.fromEntries(["plain", "mailings", "deadMailings", "checkout"].map((kind) => {
     const weeks = Array.from({ length: runs }, () => { const { report, ...shop } = anyShop(random, kind); return { ...shop, ...shown(report) }; }), clear = weeks.filter((w) => w.best);
     const poor = (as) => percent(weeks.filter((w) => w.merits[w[as]] < w.mean).length, runs), best = (as) => percent(clear.filter((w) => w[as] === w.best).length, clear.length);
-    return [kind, { poorNamed: poor("named"), poorFirst: poor("first"), bestNamed: best("named"), bestFirst: best("first") }];
+    return [kind, { poorNamed: poor("named"), poorFirst: poor("first"), bestNamed: best("named"), bestFirst: best("first"), poorEarns: poor("earns"), bestEarns: best("earns") }];
   }));
   for (const [kind, figures] of Object.entries(got)) t.diagnostic(`${kind} ${JSON.stringify(figures)}`);
   for (const [kind, [poorFirst, bestNamed, bestFirst]] of Object.entries({ plain: [5, 85, 95], mailings: [5, 80, 95], deadMailings: [10, 35, 80], checkout: [20, 10, 60] })) {
@@ -372,6 +373,25 @@ test("the worst offer does not lead by a newsletter, or by the channel of the ch
   const got = [weeks("socks", newsletter, Object.keys(merits)), weeks("hats", (id) => shop[id], Object.keys(shop), checkout("web"))];
   t.diagnostic(JSON.stringify(got));
   for (const { worstNamed, worstFirst, bestFirst } of got) assert.ok(worstNamed === 0 && worstFirst <= 10 && bestFirst >= 60);
+});
+
+// The figures in docs/console.md are those of WEEKS=300.
+test("an offer that suits one channel is compared at the mix of the shop", (t) => {
+  const runs = Number(process.env.WEEKS ?? 20), random = generator(18);
+  /** Gold is shown mostly in the app, Basic mostly on the web. The percentages of weeks in which Gold stands out, and has the higher figure. */
+  const weeks = (ofWeb, rate) => {
+    const shop = { gold: { app: [86, 0.35], web: [ofWeb, rate] }, basic: { app: [86, 0.2], web: [357, 0.2] } };
+    const all = Array.from({ length: runs }, () => {
+      const report = tenant(random, (id) => shop[id], Object.keys(shop)), week = report(7), { atMix } = baseline(week), [gold, basic] = week.data.map((o) => atMix(o).share);
+      return { named: shown(report).named === "gold", ahead: gold > basic, gold };
+    });
+    const mean = (key) => Math.round((1000 * all.reduce((n, w) => n + w[key], 0)) / runs) / 10;
+    return { named: mean("named"), ahead: mean("ahead"), gold: mean("gold") };
+  };
+  const got = { worse: weeks(21, 0.03), seldomOnWeb: weeks(6, 0.03), better: weeks(21, 0.35), betterInApp: weeks(21, 0.2) };
+  t.diagnostic(JSON.stringify(got));
+  assert.ok(got.worse.named === 0 && got.worse.ahead === 0 && Math.abs(got.worse.gold - 13) < 1 && got.seldomOnWeb.named <= 15);
+  assert.ok(got.better.named >= 95 && got.better.ahead >= 95 && got.betterInApp.named >= 90);
 });
 
 test("an offer does not win against one that it never met, by beating a poor neighbour", () => {

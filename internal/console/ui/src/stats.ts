@@ -322,6 +322,13 @@ function reading(strata: Strata, whole: Count[], members: Offer[], mean: number)
 /** The value between the least and the greatest of some that is nearest to `x`. */
 const nearest = (x: number, all: number[]): number => Math.min(Math.max(x, Math.min(...all)), Math.max(...all));
 
+/** The share of an offer in a channel is used from so many contacts on. */
+export const leastContacts = 30;
+
+/** The channels in which one offer has a higher share than another, by more than chance explains. */
+export const betterIn = (a: Offer, b: Offer): Channel[] => (a.channels ?? []).filter((c) => within(b, c.channelId).some((d) =>
+  share(c) > share(d) && differ({ ...c, designEffect: a.designEffect }, { ...d, designEffect: b.designEffect })));
+
 /** What offers are compared with: `of` gives the share of yes that is expected of one, `mean` is the average.
  *  An offer is compared with those of its age, as a new one has not had all its answers yet. The counts can be read in several
  *  ways, and an offer is only as far from the average as all of them say:
@@ -360,7 +367,20 @@ export function baseline<T extends Offer>(all: Week<T>, unsure = withoutYes(all)
   // Rows need an order also where channels are unsure. Channels that make offers more different than they are without them are likely wrong.
   const plain = (o: Offer) => merit(o, mean), spread = (f: typeof plain) => all.data.reduce((sum, o) => sum + Math.log(f(o)) ** 2, 0);
   const rank = unsure.length && spread(plain) < spread(recorded) ? plain : recorded;
-  return { mean, without, byChannel, unsure, of, rank };
+  /** The share that an offer would have at the mix of channels of all offers (direct standardization), allowing for its days.
+   *  Where it has too few contacts in a channel, the missing ones are taken to answer as its rank says: `guessed` has the large ones of these
+   *  channels. Nothing for a new offer, or where the channels of yeses are unsure. */
+  const atMix = (o: Offer): { share: number; guessed: Channel[] } | undefined => {
+    if (unsure.length || !contacts(o) || (ages.get(o) ?? age(o, all))) return undefined;
+    const { whole, of } = divisions[1], own = of(o), inWeek = readings(o)[1]?.merit ?? 1;
+    const yeses = whole.reduce((sum, c, s) => {
+      const missing = Math.max(leastContacts - contacts(own[s]), 0), guess = Math.min(inWeek * share(c), 1);
+      return contacts(c) ? sum + (contacts(c) * (own[s].positives + missing * guess)) / (contacts(own[s]) + missing) : sum;
+    }, 0);
+    const guessed = (all.channels ?? []).filter((c) => contacts(c) > contacts(all.total) / 20 && contacts(add(within(o, c.channelId))) < leastContacts);
+    return { share: Math.min((yeses / contacts(add(whole))) * (recorded(o) / inWeek), 1), guessed };
+  };
+  return { mean, without, byChannel, unsure, of, rank, atMix };
 }
 
 /** The offers of a week whose yeses or noes have stopped in the `last` days. The share of a week hides that for days. */
@@ -394,8 +414,9 @@ function overtaken(offer: Offer, turn: Week<Offer>): boolean {
 
 /** The `winner` is the first offer that is surely above the average and whose figures are not in doubt. There is none if a `rival`
  *  may be better: else an offer would win because a better one was left out. `last` is the report since yesterday, `turn` that
- *  since the share has changed. Where channels are `unsure`, the same offer must also win if they are as recorded. */
-export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: Week<Offer>, unsure = withoutYes(all)): { winner?: T; rival?: T } {
+ *  since the share has changed. Where channels are `unsure`, the same offer must also win if they are as recorded.
+ *  An offer that `suits` some channels is no winner if the rival is better in others, and at the mix of all offers. */
+export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: Week<Offer>, unsure = withoutYes(all)): { winner?: T; rival?: T; suits?: T } {
   const base = baseline(all, unsure), z = together(all.pagination.total), fallen = falls(all, last);
   const ranks = new Map(all.data.map((o) => [o, base.rank(o)])), ranked = all.data.filter(contacts).sort((a, b) => ranks.get(b)! - ranks.get(a)!);
   const doubted = (o: T) => base.without.includes(o) || silent(o, all, last) || fallen.some((f) => f.offer === o) || !!lostNoes(o, o.days ?? [], z) || lifted(o, all).length > 0 || (!!turn && overtaken(o, turn));
@@ -408,5 +429,7 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
   // Lost yeses put an offer behind, so what it had before counts too. One that is ahead with fewer yeses may have been lucky.
   const before = (o: T) => [earlier(o), combined([o], last.data.filter((l) => l.offerId === o.offerId))];
   const rival = ranked.find((o) => o !== winner && (doubted(o) ? ahead(o) || [o, ...before(o)].some(beats) : (ahead(o) && o.positives >= winner.positives) || elsewhere(o)));
-  return rival ? { rival } : { winner };
+  if (rival) return { rival };
+  const atMix = (o: T) => base.atMix(o)?.share ?? NaN, crossing = base.byChannel && ranked.find((o) => betterIn(o, winner).length > 0 && atMix(o) > atMix(winner));
+  return crossing ? { rival: crossing, suits: winner } : { winner };
 }

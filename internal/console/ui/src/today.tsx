@@ -7,7 +7,7 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { age, alike, baseline, change, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastQuietDays, lifted, lostNoes, moved, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count } from "./stats";
+import { age, alike, baseline, betterIn, change, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, latest, mostResults, openTest, resultsOf, resultsOfOptimization, unused, type Conclusion } from "./verdict";
 
@@ -160,6 +160,12 @@ export function ByDay({ days }: { days: (Count & { date: string; rate: number | 
 
 const orders: [string, string][] = [["best", "accepted most, allowing for chance"], ["worst", "accepted least, allowing for chance"], ["responses", "most answers"], ["name", "name"]];
 
+/** Says in which channels an offer is better than another; empty for none. */
+function better(a: Offer, b: Offer): string {
+  const where = betterIn(a, b);
+  return where.length ? `${a.name} is better than ${b.name} in ${list(where.map(channelName))}` : "";
+}
+
 /** Offers by how often they are accepted. Colour is for what chance does not explain. */
 function Works() {
   const [order, setOrder] = useState("best");
@@ -174,6 +180,7 @@ function Works() {
   // An offer with few answers has a range so wide that it would press the others together.
   const max = Math.min(niceMax(Math.max(...shown.data.map((o) => (contacts(o) >= 30 ? Math.max(range(o, shown)[1], base.of(o)) : o.rate ?? 0)), mean * 1.5)), 1);
   const verdict = lead?.winner ? `${lead.winner.name} stands out above the average${byChannel ? " of its channels" : ""}`
+    : lead?.suits ? `no offer stands out: ${list([better(lead.suits, lead.rival!), better(lead.rival!, lead.suits)].filter(Boolean))}`
     : lead?.rival ? `no offer stands out: ${lead.rival.name} may be the best, but its figures do not show that for sure` : lead && shown.pagination.total > 1 && "no offer stands out above the average";
   return (
     <section>
@@ -203,7 +210,8 @@ function Works() {
       {byChannel && <p class="quiet">Each offer is compared with the average of the channels where it was shown: the thin mark. So a lower share can be the better one.</p>}
       <p class="quiet">The comparison allows for the days on which an offer ran. A new offer is compared only with those that began on the same day.{shown.pagination.hasMore && " The order holds within each hundred rows."}</p>
       {!byChannel && shown.channels?.[1] && <p class="quiet">Channels are not compared: yeses and noes seem to be recorded in different ones. Send the same channel with a ranking and with all its outcomes.</p>}
-      {values && <p class="quiet">Enter what a yes is worth to you; it is not stored. An offer earns that times its share of yes, per 100 customers who answered or saw it.{byChannel && " The large figure is an estimate for the same mix of channels for all offers. Below it is what the offer earns where it was shown."}</p>}
+      {values && <p class="quiet">Enter what a yes is worth to you; it is not stored. An offer earns that times its share of yes, per 100 customers who answered or saw it.{byChannel && (unsure.length ? " There is no estimate for the same mix of channels while one of them has no yes."
+        : ` The large figure is an estimate for the same mix of channels for all offers: this week's. It is a guess for a channel where the offer has fewer than ${leastContacts} answers. Below it is what the offer earns where it was shown.`)}</p>}
       {without.length > 0 && <p class="quiet">The average leaves out {list(without.map((o) => o.name))}: there are no noes, or the share is far from last week's in the same channels. Check that all answers arrive.</p>}
       <p class="quiet">The ranges are wider where the same customers answer again and again.</p>
     </section>
@@ -247,12 +255,13 @@ function Rows(props: RowsProps) {
 function Earns({ of, all, base, worth }: { of: Offer; all: Offers; base: Baseline; worth: number }) {
   const asShown = amount(of.rate! * worth), chance = <small class="below">{range(of, all).map((r) => amount(r * worth)).join(" to ")}</small>;
   if (!base.byChannel) return <Fragment>{asShown}{chance}</Fragment>;
-  return <Fragment>{age(of, all) ? "–" : amount(Math.min(base.rank(of) * base.mean, 1) * worth)}<small class="below">as shown {asShown}</small>{chance}</Fragment>;
+  const mix = base.atMix(of), guess = !!mix?.guessed.length && <small class="below">a guess for {list(mix.guessed.map(channelName))}</small>;
+  return <Fragment>{mix ? amount(mix.share * worth) : "–"}{guess}<small class="below">as shown {asShown}</small>{chance}</Fragment>;
 }
 
 /** An offer in its largest channels. A share of fewer than 30 would mislead without its range. */
 function Channels({ of, worth }: { of: Offer; worth?: number }) {
-  const largest = (of.channels ?? []).filter((c) => contacts(c) >= 30).sort((a, b) => contacts(b) - contacts(a)).slice(0, 4).sort((a, b) => a.channelId.localeCompare(b.channelId));
+  const largest = (of.channels ?? []).filter((c) => contacts(c) >= leastContacts).sort((a, b) => contacts(b) - contacts(a)).slice(0, 4).sort((a, b) => a.channelId.localeCompare(b.channelId));
   return <div class="channels">{largest.map((c) => <small>{c.channelId || "no channel"} {pct(share(c))} of {num(contacts(c))}{worth != null && `, earns ${amount(share(c) * worth)}`}</small>)}</div>;
 }
 

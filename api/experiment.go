@@ -127,8 +127,8 @@ type VariantResult struct {
 	// DaysWarning is nil unless some days put the comparison with the champion in doubt. Anytime is then
 	// not conclusive, and the variant is not promoted.
 	DaysWarning *DaysWarning `json:"daysWarning,omitempty"`
-	// ResetAt is when a challenger was reset or restored, if most of its samples are from before. Anytime is
-	// then not conclusive, unless the experiment had ended.
+	// ResetAt is when the variant's model, or the champion, was reset, restored or replaced by hand, if most of
+	// that model's samples are from before. Anytime is then not conclusive, unless the experiment had ended.
 	ResetAt Time `json:"resetAt,omitzero"`
 	// Endpoint is nil unless the variant's model has an endpoint and has made a decision.
 	Endpoint *EndpointDecisions `json:"endpoint,omitempty"`
@@ -219,7 +219,7 @@ func (v *VariantResult) Verdict() string {
 	case v.InsufficientData:
 		return "too few samples"
 	case v.ResetAt != 0 && rate == 0:
-		return "it was reset or restored"
+		return "it or the champion was reset or replaced"
 	case v.DegradedWarning:
 		return "degraded decisions put it in doubt"
 	case v.InDoubt():

@@ -7281,7 +7281,7 @@ components:
         value: {$ref: "#/components/schemas/VariantValue"}
         late: {$ref: "#/components/schemas/LateAnswers"}
         daysWarning: {$ref: "#/components/schemas/DaysWarning"}
-        resetAt: {type: string, format: date-time, description: "when this challenger was last reset or restored, if most of its samples are of that day or before. `anytime` is then not conclusive, unless the experiment had ended; absent otherwise"}
+        resetAt: {type: string, format: date-time, description: "when this variant's model, or the champion, was last reset, restored or replaced by hand, if most of that model's samples are of that day or before. `anytime` is then not conclusive, unless the experiment had ended; absent otherwise"}
         endpoint: {$ref: "#/components/schemas/EndpointDecisions"}
         degradedWarning: {type: boolean, description: "true if there is no verdict, and 1 % or more of the samples of this variant and the champion may be of degraded decisions. These could explain or hide a difference; absent otherwise"}
         heldBack:

@@ -67,6 +67,7 @@ type modelDocument struct {
 	Versions  []Version         `json:"versions"`
 	Promotion RegistryPromotion `json:"promotion"`
 	Lineage   Lineage           `json:"lineage,omitzero"`
+	Replaced  decision.Time     `json:"replaced,omitzero"`
 }
 
 // sortedTenants returns the tenants by ordinal.
@@ -118,7 +119,7 @@ func (c *Capture) Registry() ([]byte, error) {
 	for i := range doc.Tenants {
 		d := &doc.Tenants[i]
 		for _, m := range d.captured {
-			d.Models = append(d.Models, &modelDocument{&m.Model, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage})
+			d.Models = append(d.Models, &modelDocument{&m.Model, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage, m.Replaced})
 		}
 		slices.SortFunc(d.Models, func(a, b *modelDocument) int { return strings.Compare(a.Model.ID, b.Model.ID) })
 		d.Families = slices.Clone(d.Families)
@@ -181,7 +182,7 @@ func (d *tenantDocument) tenant() (*tenant, error) {
 		if other, ok := t.modelKeys[m.Model.Key]; ok {
 			return nil, fmt.Errorf("models %q and %q have one key", other, m.Model.ID)
 		}
-		t.models[m.Model.ID] = &ModelRecord{*m.Model, t.ID, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage}
+		t.models[m.Model.ID] = &ModelRecord{*m.Model, t.ID, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage, m.Replaced}
 		t.modelKeys[m.Model.Key] = m.Model.ID
 	}
 	if len(t.models) != len(d.Models) {

@@ -30,6 +30,8 @@ type ModelRecord struct {
 	Versions  []Version // oldest first
 	Promotion RegistryPromotion
 	Lineage   Lineage
+	// Replaced is when an update last replaced what the model scores with, 0 for never. That makes no version.
+	Replaced decision.Time
 }
 
 // Bytes estimates the memory of a model without what it learned.
@@ -284,6 +286,9 @@ func (c *Catalogue) UpdateModel(tenantID, id string, f *ModelFields, by string, 
 	}
 	if f.Relearns() {
 		m.Revision++
+	}
+	if c.settings.Level >= levelReplaced && f.replaces(&old.Model) {
+		m.Replaced = at
 	}
 	t.models[id] = m
 	return m, nil

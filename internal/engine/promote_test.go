@@ -80,10 +80,36 @@ func TestAResetChallengerHasNotWon(t *testing.T) {
 	}
 	tomorrow := now() + 25*oneHour
 	v := n.resultsAt(x.ID, tomorrow).Variants[1]
-	if v.Verdict() != "it was reset or restored" || v.Anytime.Conclusive || len(v.HeldBack) != 1 || v.HeldBack[0].Reason != "reset" {
+	if v.Verdict() != "it or the champion was reset or replaced" || v.Anytime.Conclusive || len(v.HeldBack) != 1 || v.HeldBack[0].Reason != "reset" {
 		t.Errorf("got %q, held back by %+v, want no verdict", v.Verdict(), v.HeldBack)
 	}
 	if n.Experiments.PromoteWinners(n.ctx, tomorrow); n.get(challenger.ID).RegistryStatus == decision.RegistryChampion {
 		t.Error("the empty model was promoted")
+	}
+}
+
+// The same holds for a model that was replaced by hand, on either side.
+func TestAReplacedModelWithdrawsTheVerdict(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, model, field, value string
+		withdrawn                 bool
+	}{
+		{"state of the challenger", "three", "modelState", `{"bias":1,"weights":{}}`, true},
+		{"card of the champion", "one", "config", `{"baseScore":7}`, true},
+		{"setting of a training", "three", "config", `{"epochs":7}`, false},
+	} {
+		n := fresh(t)
+		champion, _ := n.rivals()
+		challenger := n.model("three", decision.LogisticRegression, "family", `"f"`)
+		n.stand(challenger.ID, decision.RegistryChallenger)
+		x := n.won(champion, challenger, "")
+		if _, _, err := n.Registry.UpdateModel(n.ctx, n.w(), n.Registry.ModelID(n.tenant, c.model), with(t, catalogue.ModelFields{}, c.field, c.value)); err != nil {
+			t.Fatal(err)
+		}
+		r := n.resultsAt(x.ID, now()+25*oneHour)
+		if v := r.Variants[1]; (v.ResetAt != 0) != c.withdrawn || v.Anytime.Conclusive == c.withdrawn || (r.Winner == nil) != c.withdrawn {
+			t.Errorf("%s: got %q, held back by %+v, want withdrawn %v", c.name, v.Verdict(), v.HeldBack, c.withdrawn)
+		}
 	}
 }

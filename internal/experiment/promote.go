@@ -89,7 +89,7 @@ func verdictHolds(h holds, r *Results, v *VariantResult) holds {
 	case r.MixedSplits:
 		return h.and("split", "the counts are of several splits; change the split to count again")
 	case v.ResetAt != 0:
-		return h.and("reset", "it was reset or restored after most of its samples; start a new experiment")
+		return h.and("reset", "it or the champion was reset, restored or replaced after most of its samples; start a new experiment")
 	case v.DegradedWarning:
 		return h.and("degraded", "degraded decisions of an endpoint could explain or hide a difference; repair the endpoint, then let the experiment run on or start a new one")
 	case v.InDoubt():

@@ -509,10 +509,13 @@ state("a winner of another family, or one that was reset, says why it has no but
   await says("", /Make New the champion/);
   await api("POST", `v1/algorithm-models/${ids[1]}/reset-learning`);
   await page.reload();
-  assert.doesNotMatch(await says("", /Not decided: New was reset or restored/), /you may stop|Make New the champion/);
+  assert.doesNotMatch(await says("", /Not decided: New was reset or replaced/), /you may stop|Make New the champion/);
   await says(`models/${ids[1]}`);
   await click("Make champion");
-  await says("", /New was reset or restored on \d+ \w+, after most answers of its test\./);
+  await says("", /New was reset or replaced on \d+ \w+, after most answers of its test\./);
+  await api("PUT", `v1/algorithm-models/${ids[0]}`, { modelState: {} });
+  await page.reload();
+  await says(`tests/${id}`, /Not decided: the champion was reset or replaced/);
 });
 
 state("a test without noes says that impressions do not count", async ({ api, says }) => {

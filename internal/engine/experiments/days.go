@@ -21,30 +21,20 @@ func (s *Experiments) checkDays(tenant string, x *catalogue.Experiment, r *exper
 	r.CheckDays(days)
 }
 
-// checkResets withholds the verdicts of challengers that have lost what they knew in most of the experiment.
+// checkResets withholds the verdicts about models that are no longer what they were in most of the experiment.
 func (s *Experiments) checkResets(tenant string, x *catalogue.Experiment, r *experiment.Results) {
 	since := max(x.StartedAt, decision.Time(r.CountedSince))
 	for i := range r.Variants {
 		v := &r.Variants[i]
 		mr, err := s.Machine.Directory.Find(tenant, v.ModelID)
-		if err != nil || v.Variant == experiment.Champion || v.Variant == experiment.Holdout {
+		if err != nil || v.Variant == experiment.Holdout {
 			continue
 		}
-		if at := lastReset(mr.Record().Versions); at > since {
+		if at := mr.Record().ResetAt(); at > since {
 			days := slices.DeleteFunc(s.ResultsByDay(tenant, x.ID), func(d offers.TrialDay) bool { return d.Date < decision.DateOf(since) })
-			experiment.CheckReset(v, at, decision.DateOf(at), x.EndedAt != 0 && x.EndedAt < at, days)
+			r.CheckReset(v, at, decision.DateOf(at), x.EndedAt != 0 && x.EndedAt < at, days)
 		}
 	}
-}
-
-// lastReset returns when a model was last reset or restored, 0 if its versions do not show that.
-func lastReset(versions []catalogue.Version) decision.Time {
-	for _, v := range slices.Backward(versions) {
-		if v.Reason == catalogue.ReasonReset || v.Reason == catalogue.ReasonRestore {
-			return v.CreatedAt
-		}
-	}
-	return 0
 }
 
 // silenceWindow returns the longest reward window of an experiment's models whose silence is recorded, else 0.

@@ -103,7 +103,7 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
               {valued && <td class="n strong">{v.samples ? amount(v.value.mean) : "–"}</td>}
               {valued && <td class="n">{v.value.anytime && [v.value.anytime.lower, v.value.anytime.upper].map((end) => (end > 0 ? "+" : "") + amount(end)).join(" to ")}</td>}
               {late && <td class="n">{v.late && <span>{num(v.late.positives)} <small>with them {pct(v.late.rate)}{v.late.mean !== 0 && `, value ${amount(v.late.mean)}`}</small></span>}</td>}
-              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : v.late?.warning ? "no, late answers could change it" : v.resetAt && !a.conclusive ? "no, it was reset or restored" : v.degradedWarning ? "no, an endpoint failed" : v.daysWarning ? "no, some days put it in doubt" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
+              <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : v.late?.warning ? "no, late answers could change it" : v.resetAt && !a.conclusive ? "no, it or the champion was reset or replaced" : v.degradedWarning ? "no, an endpoint failed" : v.daysWarning ? "no, some days put it in doubt" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
             </tr>
           );
         })}</tbody>

@@ -63,11 +63,14 @@ export function isWorse(r: any, modelId: string): boolean {
   return !!v && agreed(v) < 0;
 }
 
+/** Whether the reset that a challenger's result names is that of the champion. */
+const byChampion = (r: any, v: any): boolean => r.variants.some((c: any) => c.variant === "__champion__" && c.resetAt === v.resetAt);
+
 /** What a test shows against one of its challengers, as the end of a sentence; empty if nothing. */
 export function against(e: any, r: any, modelId: string): string {
   const v = resultOf(r, modelId);
   if (!v) return "";
-  if (v.resetAt && agreed(v) >= 0) return `was reset or restored on ${day(v.resetAt)}, after most answers of its test`;
+  if (v.resetAt && agreed(v) >= 0) return `${byChampion(r, v) ? "was compared with a champion that " : ""}was reset or replaced on ${day(v.resetAt)}, after most answers of its test`;
   if (v.daysWarning?.rival.variant === v.variant) return `is behind in its ${isOpen(e) ? "" : "last "}test, but some days put that in doubt`;
   if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
   return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
@@ -148,8 +151,9 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   }
   const reset = challengers.filter((v: any) => v.resetAt && !v.anytime.conclusive && !(e.endedAt && Date.parse(e.endedAt) < Date.parse(v.resetAt)));
   if (reset.length) {
+    const changed = [...new Set(reset.map((v: any) => (byChampion(r, v) ? champion : v)))];
     return {
-      answer: `Not decided: ${list(reset.map(name))} ${reset.length > 1 ? "were" : "was"} reset or restored`, decided: false, broken: isOpen(e), harmful: lost.length > 0,
+      answer: `Not decided: ${list(changed.map((v) => (v === champion ? "the champion" : name(v))))} ${changed.length > 1 ? "were" : "was"} reset or replaced`, decided: false, broken: isOpen(e), harmful: lost.length > 0,
       text: `Most answers are from before that, so they say little about what customers get now.${others(mixed)}${over ? "" : " Start a new test."}`,
     };
   }

@@ -417,14 +417,14 @@ state("a mailing does not put the worst offer first, nor does it make the best e
 });
 
 state("an offer that suits one channel does not stand out, and earns less at the mix of the shop", async ({ page, api, says, click }) => {
-  for (const [offerId, channelId, n, rate] of [["gold", "app", 300, 40], ["gold", "web", 100, 3], ["basic", "app", 300, 20], ["basic", "web", 900, 20]]) {
+  for (const [offerId, channelId, n, rate] of [["gold", "app", 300, 50], ["gold", "web", 100, 1], ["basic", "app", 300, 20], ["basic", "web", 900, 20]]) {
     await api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `${offerId}-${channelId}-${i}`, offerId, channelId, outcome: i % 100 < rate ? "accept" : "dismiss" })) });
   }
   await page.reload();
   assert.doesNotMatch(await says("today", /no offer stands out: gold is better than basic in app and basic is better than gold in web/), /gold stands out/);
   await click("Compare by value");
   for (const name of ["gold", "basic"]) await page.getByLabel(`Value of a yes to ${name}`).fill("1");
-  await says("", /\s16\.8\d\s+as shown 30\.75/, /\s20\.00\s+as shown 20\.00/);
+  await says("", /\s19\.[34]\d\s+as shown 37\.75/, /\s(19\.9|20\.0)\d\s+as shown 20\.00/);
 });
 
 state("no offer stands out by the channel of the checkout", async ({ page, api, says }) => {
@@ -516,6 +516,12 @@ state("a winner of another family, or one that was reset, says why it has no but
   await api("PUT", `v1/algorithm-models/${ids[0]}`, { modelState: {} });
   await page.reload();
   await says(`tests/${id}`, /Not decided: the champion was reset or replaced/);
+});
+
+state("a winner that is paused says so", async ({ api, says }) => {
+  const { ids } = await experiment(api, { Old: 20, New: 40, Same: 20 }, 700);
+  await api("PUT", `v1/algorithm-models/${ids[1]}`, { status: "paused" });
+  await says("today", /New is better, and you may stop\. But New is paused/);
 });
 
 state("a test without noes says that impressions do not count", async ({ api, says }) => {

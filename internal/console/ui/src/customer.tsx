@@ -54,7 +54,7 @@ function Why({ row, offer, models }: { row: any; offer: string; models: any[] })
       <section class="why">
         <h2 ref={heading} tabIndex={-1}>Why {offer}? <small>{field(row.outcome)}, {exact(row.timestamp)}</small></h2>
         <p><strong>Recorded.</strong> {!row.modelId ? "The outcome names no model, so it is not known who chose the offer." : row.joined ? <span>It belongs to the decision <code>{row.decisionId}</code> of {name}.</span> : <span>The outcome names the model {name}. It was not matched with a decision, so the model may have seen other inputs.</span>}
-          {" "}{known ? `Customer and context: ${known}.` : "It has no attributes of the customer."}</p>
+          {" "}{known ? `Customer and context: ${known}.${row.joined ? " The outcome may have added or changed some of these after the decision." : ""}` : "It has no attributes of the customer."}</p>
         <p><strong>Not known here.</strong> Which other offers there were, their scores and values, whether this one was first, and whether a bandit was only trying it.{row.decisionId && " If this decision was logged, the files of the decision log have its ranking."}</p>
         {model && <p>{stopped(model) ? `${model.name} is ${stopped(model)}, so it cannot rank the offers again.` : "Below is today's ranking for these inputs, not the one of then. The model may have learned since, also from this outcome. Looking records nothing."}</p>}
       </section>

@@ -312,7 +312,7 @@ function Needs() {
   const names = new Map<string, string>(members.map((m) => [m.modelId, members.some((o) => o.name === m.name && o.modelId !== m.modelId) ? `${m.name} (${m.family})` : m.name]));
   const later = (alerts.data ?? []).filter((a) => !due(a));
   needs.push(...grouped((alerts.data ?? []).filter(due)).map((found) => ofAlerts(found, names)));
-  needs.push(...checked.flatMap((e, i) => ofExperiment(e, results[i].data && conclusion(e, results[i].data, names), families.data?.find((f) => f.family === e.family))));
+  needs.push(...checked.flatMap((e, i) => ofExperiment(e, results[i].data && conclusion(e, results[i].data, names), families.data?.find((f) => f.family === e.family), models.data?.data ?? [])));
   needs.push(...live.flatMap((o, i) => ofOptimization(o, lifts[i]?.data)), ...(models.data?.data ?? []).flatMap((m: any) => ofModel(m, experiments.data ?? [])));
   needs.push(...(families.data ?? []).flatMap((f) => ofFamily(f, experiments.data ?? [])));
   needs.push(...failures(jobs.data?.data ?? []).map((j) => ofFailure(j, names, optimizations.data?.optimizations ?? [])));
@@ -377,8 +377,9 @@ function justEnded(f: any, experiments: any[]): any[] {
 }
 
 /** A paused test harms nobody and its days do not matter, but its winner waits. */
-function ofExperiment(e: any, v: Conclusion | undefined, family: any): Need[] {
-  const need = { title: e.name, text: v ? `${v.answer}. ${v.text}` : "Its planned days are over.", link: `#/tests/${e.id}`, action: "Decide" };
+function ofExperiment(e: any, v: Conclusion | undefined, family: any, models: any[]): Need[] {
+  const off = models.find((m) => m.modelId === v?.winner?.modelId && stopped(m));
+  const need = { title: e.name, text: v ? `${v.answer}. ${off ? `But ${off.name} is ${stopped(off)} and gives no scores. ` : ""}${v.text}` : "Its planned days are over.", link: `#/tests/${e.id}`, action: "Decide" };
   if (e.status === "completed") return unused(e, v, family) ? [{ ...need, mark: "decide", text: `It has ended and ${family.champion.name} is still the champion, so nobody gets the winner. ${need.text}` }] : [];
   if (e.status === "paused") return v?.decided ? [{ ...need, mark: "decide", text: `It is paused, so everybody gets the champion. ${need.text}` }] : [];
   return v?.decided || v?.broken || v?.harmful || Date.now() >= ends(e) ? [{ ...need, mark: v?.harmful ? "warning" : "decide" }] : [];

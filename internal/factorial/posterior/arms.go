@@ -1,6 +1,7 @@
 package posterior
 
 import (
+	"cmp"
 	"math"
 
 	"github.com/praetor-engine/praetor/internal/factorial"
@@ -25,13 +26,8 @@ type arms struct {
 	last    []float64
 }
 
-// priorShape and priorWeight are of the normal-inverse-gamma prior: one reward seen,
-// at the mean of all; a variance whose expectation is that of all, b/(a−1), with as
-// few degrees of freedom as let an unseen arm have a variance.
-const (
-	priorShape  = 2
-	priorWeight = 1
-)
+// priorShape is that of a variance with as few degrees of freedom as let an unseen arm have one.
+const priorShape = 2
 
 func newArms(variants int, observed []factorial.Observed, numeric bool, bias []float64) *arms {
 	m := &arms{numeric: numeric, arms: make([]arm, variants), width: 1, last: make([]float64, variants)}
@@ -47,21 +43,22 @@ func newArms(variants int, observed []factorial.Observed, numeric bool, bias []f
 		s.Sum += o.Sum
 		s.SumSq += o.SumSq
 	}
-	mean, variance := moments(observed)
-	m.pooled = mean
+	all := newPool(observed)
+	m.pooled = all.mean
 	for v := range m.arms {
-		m.arms[v] = newArm(&sums[v], numeric, mean, variance)
+		m.arms[v] = newArm(&sums[v], numeric, all)
 	}
 	return m
 }
 
-func newArm(o *factorial.Observed, numeric bool, mean, variance float64) arm {
+func newArm(o *factorial.Observed, numeric bool, all pool) arm {
 	n := o.Trials()
 	if !numeric {
 		a, b := 1+o.Sum, 1+n-o.Sum
 		return arm{a: a, b: b, mean: a / (a + b), seen: o.N > 0, trials: n, rewards: o.Sum}
 	}
-	p := arm{a: priorShape, b: variance * (priorShape - 1), mean: mean, weight: priorWeight, seen: o.N > 0}
+	shape := priorShape + (all.weight-1)/2
+	p := arm{a: shape, b: all.variance * (shape - 1), mean: all.mean, weight: all.weight, seen: o.N > 0}
 	if !(n > 0) {
 		return p
 	}
@@ -70,23 +67,42 @@ func newArm(o *factorial.Observed, numeric bool, mean, variance float64) arm {
 	own := o.Sum / n
 	within := max(o.SumSq-float64(o.Sum*own), 0)
 	d := own - p.mean
-	p.b += within/2 + float64(priorWeight*n*d*d)/(2*(priorWeight+n))
+	p.b += within/2 + float64(p.weight*n*d*d)/(2*(p.weight+n))
 	p.a += n / 2
-	p.mean = (float64(priorWeight*p.mean) + o.Sum) / (priorWeight + n)
+	p.mean = (float64(p.weight*p.mean) + o.Sum) / (p.weight + n)
 	p.weight += n
 	return p
 }
 
-// moments returns the mean and the variance of all rewards.
-func moments(observed []factorial.Observed) (mean, variance float64) {
-	n, sum, squares := 0.0, 0.0, 0.0
+// pool is what the rewards of all variants say before those of one are looked at.
+type pool struct {
+	mean, variance float64
+	// weight is how many exposures it takes to know the mean to within its own size: 1 where each
+	// brings about the same, about 1/p where a share p brings an order. Priors count for so many.
+	// With less, a variant without an order would seem to bring nothing for certain.
+	weight float64
+}
+
+// leastVariance is the share of the squared mean below which a variance is an error of rounding.
+const leastVariance = 1e-14
+
+func newPool(observed []factorial.Observed) pool {
+	var n, sum, squares, size float64
 	for i := range observed {
 		n += observed[i].Trials()
 		sum += observed[i].Sum
 		squares += observed[i].SumSq
+		size += math.Abs(observed[i].Sum) // one variant's losses do not cancel another's gains
 	}
-	mean = sum / n
-	return mean, max(squares/n-float64(mean*mean), 0)
+	mean := sum / n
+	square := float64(mean * mean)
+	variance := squares/n - square
+	if !(variance > leastVariance*square) {
+		// All rewards are the same, so any variance gives the same chances. With none, all draws would tie.
+		return pool{mean, cmp.Or(square, 1), 1}
+	}
+	size /= n
+	return pool{mean, variance, max(min(variance/(size*size), n), 1)}
 }
 
 func (m *arms) draw(v *variates, biased bool) {

@@ -7,7 +7,7 @@
 //
 // MAB takes each variant alone and ignores the context. Of boolean rewards: a
 // Beta(1, 1) prior, so Beta(1+Σy, 1+n−Σy). Of numbers: normal-inverse-gamma, around
-// the mean of all rewards with their variance, as if one reward had been seen.
+// the mean of all rewards with their variance, as if one order had been seen (pool).
 //
 // CMAB is a regression over the levels: an intercept; the design and the context
 // levels, without the first of each; all pairs of levels of two design factors, and
@@ -17,7 +17,8 @@
 // at the maximum of the posterior density with the inverse of the full Hessian as
 // covariance (C. M. Bishop, Pattern Recognition and Machine Learning, 4.5). Of
 // numbers it is linear and exact, conjugate in the parameters and the noise; rewards
-// are brought to mean 0 and variance 1 first, which gives the priors their units.
+// are brought to mean 0 and variance 1 first, which gives the priors their units. Where
+// orders are rare the priors are narrower, as those of MAB.
 //
 // # Allocation
 //
@@ -31,7 +32,7 @@
 // contexts that were seen.
 //
 // A completed optimization serves the winner of each row: the variant that is best most
-// often or, of a MAB with boolean rewards, that with the highest shrunk rate (winner.go).
+// often or, of a MAB, that with the highest shrunk rate or mean (winner.go).
 //
 // # Cost
 //

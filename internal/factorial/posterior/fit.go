@@ -121,11 +121,8 @@ func softplus(x float64) float64 {
 // (A. Gelman et al., Bayesian Data Analysis, 3rd edition, 14.8), with the prior of
 // σ² that has a₀ = 2 and the mean 1, the variance of all z.
 func (r *regression) fitLinear(examples []example, observed []factorial.Observed) error {
-	mean, variance := moments(observed)
-	r.center, r.scale = mean, math.Sqrt(variance)
-	if !(r.scale > 0) {
-		r.scale = 1 // all rewards are the same
-	}
+	all := newPool(observed)
+	r.center, r.scale, r.unit = all.mean, math.Sqrt(all.variance), 1/math.Sqrt(all.weight)
 	priors := r.precisions()
 	r.mean, r.factor = make([]float64, len(priors)), newSymmetric(len(priors))
 	precision(r.factor, examples, priors, func(e *example) float64 { return e.n })

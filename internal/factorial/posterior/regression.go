@@ -26,6 +26,7 @@ type regression struct {
 
 	a, b          float64
 	center, scale float64
+	unit          float64 // of the priors' deviations; see pool.weight
 
 	theta []float64 // the last draw, of all parameters
 	z     []float64
@@ -41,7 +42,7 @@ type example struct {
 
 // newRegression fits the model.
 func newRegression(s *factorial.Space, observed []factorial.Observed, numeric bool, bias []float64) (*regression, error) {
-	r := &regression{design: newDesign(s), numeric: numeric, scale: 1}
+	r := &regression{design: newDesign(s), numeric: numeric, scale: 1, unit: 1}
 	r.widths = r.design.widths(bias)
 	examples := r.examples(observed)
 	var err error
@@ -93,7 +94,7 @@ func (r *regression) examples(observed []factorial.Observed) []example {
 func (r *regression) precisions() []float64 {
 	p := make([]float64, len(r.occurring))
 	for i, j := range r.occurring {
-		d := r.deviation(j)
+		d := r.unit * r.deviation(j)
 		p[i] = 1 / (d * d)
 	}
 	return p
@@ -142,7 +143,7 @@ func (r *regression) draw(v *variates, biased bool) {
 			mean, distance = r.mean[next], float64(noise*r.z[next])
 			next++
 		} else {
-			distance = float64(noise * r.deviation(j) * v.normal())
+			distance = float64(noise * r.unit * r.deviation(j) * v.normal())
 		}
 		if biased && r.widths != nil {
 			distance *= r.widths[j]

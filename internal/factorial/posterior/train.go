@@ -100,7 +100,7 @@ func Train(ctx context.Context, s *factorial.Space, m Model, r Reward, observed 
 	p := everywhere()
 	if m == MAB {
 		arms := newArms(s.Variants(), weighted, r == Numeric, o.Bias)
-		if b = arms; r == Bool && !o.WinnerByChance {
+		if b = arms; !o.WinnerByChance {
 			winners = []uint16{arms.winner(s.Allowed())}
 		}
 	} else {

@@ -90,8 +90,8 @@ func (t *Trained) Chance(cell uint64, variant int) float64 {
 	return t.rows[t.rowOf(cell)].chance(variant)
 }
 
-// Winner returns the variant that a completed optimization serves in a context cell. Of a MAB with
-// boolean rewards see arms.winner; otherwise it is the one that is most probably the best.
+// Winner returns the variant that a completed optimization serves in a context cell. Of a MAB
+// see arms.winner; otherwise it is the one that is most probably the best.
 func (t *Trained) Winner(cell uint64) int { return int(t.winners[t.rowOf(cell)]) }
 
 // WinnerShares returns by variant the share of the visitors in whose context it is the winner, over

@@ -20,6 +20,8 @@ const pooledRewards = 4
 // The variant that is best most often will not do: Beta(1, 1) starts at 50 %, so where rewards are rare
 // it is the one of which least is known. A variant without a reward does not win, except the baseline
 // if none has one.
+//
+// Of numbers it is the variant with the highest mean of those that were shown. Their prior shrinks it.
 func (m *arms) winner(allowed []uint16) uint16 {
 	var trials, rewards float64
 	for _, v := range allowed {
@@ -27,7 +29,9 @@ func (m *arms) winner(allowed []uint16) uint16 {
 	}
 	winner, best := uint16(factorial.Baseline), math.Inf(-1)
 	for _, v := range allowed {
-		if a := &m.arms[v]; a.rewards > 0 {
+		if a := &m.arms[v]; m.numeric && a.seen && a.mean > best {
+			winner, best = v, a.mean
+		} else if a.rewards > 0 {
 			if rate := (a.rewards + pooledRewards) / (a.trials + pooledRewards*trials/rewards); rate > best {
 				winner, best = v, rate
 			}

@@ -2572,6 +2572,7 @@ paths:
       description: |
         The answer is the only place where the key itself is ever shown. Applications get the role service.
         A key expires at the latest with the key that makes it: see `expiresAt` in the answer.
+        A tenant may have 10 000 keys, a sandbox 100; another is 409.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}

@@ -254,6 +254,14 @@ func page[R, T any](all map[string]R, after uint64, limit int, view func(R) (T, 
 	return items, sequences, len(all)
 }
 
+// The bounds of a tenant's API keys, from a level of the log on. Ordinary keys are made on a full
+// node too, and every change of keys walks those of all tenants.
+const (
+	maxKeys        = 10_000
+	maxSandboxKeys = 100
+	levelMaxKeys   = 17
+)
+
 // CreateKey makes an API key.
 func (c *Catalogue) CreateKey(tenantID string, k Key, hash KeyHash, at decision.Time) (Key, error) {
 	t, err := c.tenant(tenantID)
@@ -262,6 +270,9 @@ func (c *Catalogue) CreateKey(tenantID string, k Key, hash KeyHash, at decision.
 	}
 	if _, ok := t.keys[k.ID]; ok {
 		return Key{}, decision.Errorf(decision.KindConflict, "key %q exists already", k.ID)
+	}
+	if n := len(t.keys); c.settings.Level >= levelMaxKeys && (n >= maxKeys || t.SandboxOf != "" && n >= maxSandboxKeys) {
+		return Key{}, decision.Errorf(decision.KindConflict, "there are %d API keys already, and there may be no more; revoke some, expired ones count too", n)
 	}
 	k.CreatedAt = at
 	t.keys[k.ID] = &keyRecord{Key: k, hash: hash, sequence: c.next()}

@@ -291,3 +291,33 @@ func TestFormerDeletedAt(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysAreBounded(t *testing.T) {
+	c := New()
+	newTenant(t, c, "t")
+	if _, err := c.CreateSandbox("s", "s", Sandbox{SandboxOf: "t"}, 1); err != nil {
+		t.Fatal(err)
+	}
+	for tenant, most := range map[string]int{"t": maxKeys, "s": maxSandboxKeys} {
+		create := func(i int) error {
+			_, err := c.CreateKey(tenant, Key{ID: strconv.Itoa(i)}, KeyHash{}, 1)
+			return err
+		}
+		c.SetSettings(Settings{Level: levelMaxKeys})
+		for i := range most {
+			if err := create(i); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := create(most); decision.KindOf(err) != decision.KindConflict {
+			t.Errorf("%s: one key too many: %v, want a conflict", tenant, err)
+		}
+		if err := errors.Join(c.RevokeKey(tenant, "0"), create(most)); err != nil {
+			t.Errorf("%s: in place of a revoked key: %v", tenant, err)
+		}
+		c.SetSettings(Settings{Level: levelMaxKeys - 1})
+		if err := create(most + 1); err != nil {
+			t.Errorf("%s: an older log has no bound, got %v", tenant, err)
+		}
+	}
+}

@@ -40,7 +40,7 @@ func (r *ModelRecord) Bytes() int {
 		idle   = 2048 // its actor and its places in the directory and the catalogue
 		parsed = 4    // bytes for each byte of JSON that a learner reads
 	)
-	n := idle + len(r.Name) + len(r.Description) + len(r.Metrics) + len(r.InteractionFeatures) + len(r.EvolutionConfig)
+	n := idle + len(r.Name) + len(r.Description) + len(r.Metrics) + len(r.InteractionFeatures) + len(r.EvolutionConfig) + len(r.Promotion.Metrics)
 	n += parsed * (len(r.Config) + len(r.Predictors) + len(r.LearningConfig) + len(r.OutcomeWeights))
 	for _, metrics := range r.MetricsHistory {
 		n += 24 + len(metrics)

@@ -68,6 +68,14 @@ func (s *Store) Adopt(from *Store, tenantID string) {
 // DropTenant forgets a tenant.
 func (s *Store) DropTenant(tenantID string) { delete(s.logs, tenantID) }
 
+// Bytes returns the size of a tenant's events, as MaxBytes counts it.
+func (s *Store) Bytes(tenantID string) int {
+	if l := s.logs[tenantID]; l != nil {
+		return l.bytes
+	}
+	return 0
+}
+
 // View returns a tenant's events as they are.
 func (s *Store) View(tenantID string) View {
 	if l := s.logs[tenantID]; l != nil {

@@ -90,6 +90,7 @@ type Plan struct {
 	Reward posterior.Reward
 
 	fragments [][]string // by design factor and level: "name":level
+	bytes     int
 }
 
 // Plan checks the definition. Its error is a bad request that names every field at
@@ -133,6 +134,7 @@ func (d *Definition) Plan() (*Plan, error) {
 		return nil, err
 	}
 	plan.render()
+	plan.bytes = plan.measure(d.Excluded)
 	return plan, nil
 }
 

@@ -1,6 +1,9 @@
 package optimization
 
-import "github.com/praetor-engine/praetor/internal/decision"
+import (
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/factorial"
+)
 
 // maxVariantBytes bounds the text of all variants. State and results spell out every variant,
 // so a definition of 42 KB could have answers of 225 MB.
@@ -28,11 +31,24 @@ func (p *Plan) CheckText() error {
 }
 
 // Bytes estimates the memory of the plan with its definition, which has the levels once more.
-func (p *Plan) Bytes() int {
+func (p *Plan) Bytes() int { return p.bytes }
+
+func (p *Plan) measure(excluded []factorial.Combination) int {
 	n := 8192 // an optimization that has seen nothing
 	for _, levels := range p.fragments {
 		for _, level := range levels {
 			n += 2 * len(level)
+		}
+	}
+	for _, f := range p.Space.Context {
+		for _, level := range f.Levels {
+			n += 24 + len(level.Text)
+		}
+	}
+	for _, combination := range excluded {
+		n += 320 // an empty map
+		for name, level := range combination {
+			n += 64 + len(name) + len(level.Text)
 		}
 	}
 	return n

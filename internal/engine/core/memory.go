@@ -135,8 +135,10 @@ func liveMemory() uint64 {
 
 // Watch looks at the live memory, and logs when it begins or ends to be short.
 func (m *Memory) Watch(log zerolog.Logger) {
+	reserved := m.unmeasured.Load()
 	measured, tenants := m.measure()
 	if m.Limit == 0 {
+		m.unmeasured.Add(-reserved)
 		return
 	}
 	if tenant := m.refused.Swap(nil); tenant != nil && m.collect() {
@@ -144,6 +146,7 @@ func (m *Memory) Watch(log zerolog.Logger) {
 			Msg("a tenant has reached its quota of memory: its writes that need memory are refused; it can delete models and sandboxes, or raise --max-memory")
 	}
 	full := m.look()
+	m.unmeasured.Add(-reserved) // before the room shrinks by the same bytes
 	m.share(int64(memoryFull*float64(m.Limit)), int64(m.live()), m.machine.Shares.Charged(), measured, tenants)
 	full = full || m.free() < 0
 	if full == m.Full.Swap(full) {
@@ -178,12 +181,31 @@ func (m *Memory) collect() bool {
 	return true
 }
 
-// admit refuses a command that needs memory while that runs short, for the node or for its tenant.
-func (m *Memory) admit(kind command.Kind, tenant string) error {
-	if !machine.Grows(kind) {
-		return nil
+// stored has the kinds of commands whose payload stays in the catalogue or in an optimization's definition.
+var stored = map[command.Kind]bool{
+	command.KindCreateKey: true, command.KindCreateOutcomeType: true, command.KindCreateConnection: true, command.KindCreateWarehouseMetric: true,
+	command.KindCreateExperiment: true, command.KindCreateOptimization: true, command.KindUpdateOptimization: true, command.KindTransition: true,
+}
+
+// smallCommand is the size up to which a command needs no room unless it Grows: people must be able to
+// replace a key or a champion on a full node. What such commands store has a bound on its count.
+const smallCommand = 2 << 10
+
+// admit refuses a command of so many bytes if it needs memory while that runs short, for the node or
+// for its tenant.
+func (m *Memory) admit(kind command.Kind, tenant string, bytes int64) (err error) {
+	switch {
+	case machine.Grows(kind):
+		err = m.Admit(tenant, 0)
+	case stored[kind] && bytes > smallCommand:
+		err = m.Fits(tenant, bytes)
+	default:
+		return nil // and reserves nothing: no quota would bound that
 	}
-	return m.Admit(tenant, 0)
+	if err == nil && stored[kind] {
+		m.reserve(tenant, bytes)
+	}
+	return err
 }
 
 // Admit refuses a tenant's write that may need so many bytes, while memory runs short for the node

@@ -15,7 +15,7 @@ const MaxCommandBytes = cluster.MaxCommandBytes
 // Propose puts an encoded command of a tenant, or of "", into the log, unless it needs memory
 // that runs short.
 func (c *Core) Propose(ctx context.Context, kind command.Kind, tenant string, b []byte) (cluster.Result, error) {
-	if err := c.Memory.admit(kind, tenant); err != nil {
+	if err := c.Memory.admit(kind, tenant, int64(len(b))); err != nil {
 		return cluster.Result{}, err
 	}
 	end := trace.Step(ctx, "log")

@@ -6,6 +6,7 @@ import (
 	"math"
 	"sync/atomic"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/labels"
 	"github.com/praetor-engine/praetor/internal/machine"
@@ -35,19 +36,30 @@ type Quota struct {
 	machine *machine.Machine
 	least   int64                  // bytes, see leastQuota
 	refused atomic.Pointer[string] // the latest tenant, until Watch has seen it
+	// unmeasured is what was reserved since the last measurement, by all tenants.
+	unmeasured atomic.Int64
 
 	// Of share alone: the live memory that is in no account, and its last call's figures.
 	other, lastLive, lastOwned int64
 }
 
 // measure brings up to date what the accounts have besides models and optimizations. It returns
-// the sum of that, and how many accounts there are. Its cost does not depend on the models.
+// the sum of that, and how many accounts there are. Its cost does not depend on what models learned.
 func (q *Quota) measure() (sum int64, accounts int) {
 	m, bytes := q.machine, map[string]int64{}
 	m.RLock()
 	inExperiments, offers, trials := m.Catalogue.ExperimentTotals().ByTenant, m.Offers, m.Trials
+	tenants := m.Directory.Tenants()
+	for id, t := range tenants {
+		bytes[t.Owner()] += int64(catalogue.Bytes(m.Catalogue, id) + m.Events.Bytes(id))
+	}
 	m.RUnlock()
-	for id, t := range m.Directory.Tenants() {
+	for _, o := range m.Directory.Optimizations() { // its actor does not know these
+		if t, ok := tenants[o.TenantID]; ok {
+			bytes[t.Owner()] += int64(catalogue.TextBytes(o.Record().AllowedOrigins))
+		}
+	}
+	for id, t := range tenants {
 		// The labels are for the apply goroutine alone: every outcome counts as that of a decision.
 		answered := min(m.History.Count(t.Ordinal), labels.MaxDecisions)
 		bytes[t.Owner()] += labels.DecisionBytes*answered + m.History.SummaryBytes(t.Ordinal) + int64(16*inExperiments[id]+offers.Bytes(id)+trials.Bytes(id))
@@ -58,6 +70,17 @@ func (q *Quota) measure() (sum int64, accounts int) {
 	}
 	return sum, len(bytes)
 }
+
+// reserve counts bytes for a tenant until the next measurement finds them.
+func (q *Quota) reserve(tenant string, bytes int64) {
+	if t, ok := q.machine.Directory.Tenants()[tenant]; ok {
+		q.machine.Shares.Account(t.Owner()).Measured.Add(bytes)
+		q.unmeasured.Add(bytes)
+	}
+}
+
+// taken returns the bytes that all tenants have of the room.
+func (q *Quota) taken() int64 { return q.machine.Shares.Charged() + q.unmeasured.Load() }
 
 // share sets the room of a node that is full at so many live bytes. The live memory is that of the
 // last collection, while the accounts are of this moment. A new figure is of some time since the
@@ -78,7 +101,7 @@ func (q *Quota) share(full, live, charged, measured int64, tenants int) {
 }
 
 // free returns how many more bytes all tenants may take, which is negative on a full node.
-func (q *Quota) free() int64 { return q.NodeRoom.Load() - q.machine.Shares.Charged() }
+func (q *Quota) free() int64 { return q.NodeRoom.Load() - q.taken() }
 
 // Left returns how many more bytes a tenant may take, which is negative beyond its quota. It takes
 // no lock and does not allocate.
@@ -91,7 +114,7 @@ func (q *Quota) Left(tenant string) int64 {
 	if !ok {
 		return noQuota
 	}
-	own, free := q.machine.Shares.Account(t.Owner()).Bytes(), room-q.machine.Shares.Charged()
+	own, free := q.machine.Shares.Account(t.Owner()).Bytes(), room-q.taken()
 	return max((quotaFactor*free-own)/(quotaFactor+1), q.least-own) // what it takes is not free any more
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"reflect"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -108,6 +109,9 @@ func (s *Experiments) Update(ctx context.Context, w core.Write, id string, field
 	next, err := old.Definition.With(fields)
 	if err == nil {
 		err = s.checkPromotable(ctx, w.Principal.TenantID, &old.Definition, &next)
+	}
+	if next.Status = old.Status; err == nil && !reflect.DeepEqual(next, old.Definition) { // it can always be paused
+		err = s.Memory.Fits(w.Principal.TenantID, 0)
 	}
 	if err != nil {
 		return nil, core.Receipt{}, err

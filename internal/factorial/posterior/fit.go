@@ -115,27 +115,32 @@ func softplus(x float64) float64 {
 
 // fitLinear computes the conjugate posterior of z = (y − center)/scale:
 //
-//	Λ = XᵀX + diag(1/sd²),  mean = Λ⁻¹Xᵀz,  θ | σ² ~ N(mean, σ²·Λ⁻¹)
-//	a = a₀ + n/2,  b = b₀ + ½(zᵀz − meanᵀ·Λ·mean)
+//	Λ = XᵀWX + diag(1/sd²),  mean = Λ⁻¹XᵀWz,  θ | σ² ~ N(mean, σ²·Λ⁻¹)
+//	a = a₀ + n/2,  b = b₀ + ½(zᵀWz + assumed − meanᵀ·Λ·mean)
 //
 // (A. Gelman et al., Bayesian Data Analysis, 3rd edition, 14.8), with the prior of
-// σ² that has a₀ = 2 and the mean 1, the variance of all z.
+// σ² that has a₀ = 2 and the mean 1, the variance of all z. W and assumed are those of the contexts.
 func (r *regression) fitLinear(examples []example, observed []factorial.Observed) error {
 	all := newPool(observed)
-	r.center, r.scale, r.unit = all.mean, math.Sqrt(all.variance), 1/math.Sqrt(all.weight)
+	contexts := compareContexts(observed, all)
+	r.center, r.scale = all.mean, math.Sqrt(all.variance)
+	r.unit = max(1/math.Sqrt(all.weight), contexts.spread/r.scale)
+	for i := range examples {
+		examples[i].weight = contexts.weights[observed[i].Cell]
+	}
 	priors := r.precisions()
 	r.mean, r.factor = make([]float64, len(priors)), newSymmetric(len(priors))
-	precision(r.factor, examples, priors, func(e *example) float64 { return e.n })
+	precision(r.factor, examples, priors, func(e *example) float64 { return e.weight * e.n })
 	if err := r.factor.factorize(); err != nil {
 		return err
 	}
-	n, squares := 0.0, 0.0
+	n, squares := 0.0, contexts.assumed
 	for i := range examples {
 		e := &examples[i]
-		z := (e.sum - float64(e.n*r.center)) / r.scale
+		z := e.weight * (e.sum - float64(e.n*r.center)) / r.scale
 		own := e.sum / e.n
 		d := own - r.center
-		squares += (max(e.square-float64(e.sum*own), 0) + float64(e.n*d*d)) / (r.scale * r.scale)
+		squares += e.weight * (max(e.square-float64(e.sum*own), 0) + float64(e.n*d*d)) / (r.scale * r.scale)
 		n += e.n
 		for _, j := range e.effects {
 			r.mean[j] += z

@@ -105,12 +105,14 @@ func TestLinearFitAgainstGonum(t *testing.T) {
 	weighted.CloneFrom(x)
 	n, zz := 0.0, 0.0
 	moment := mat.NewVecDense(r.size, nil)
+	contexts := compareContexts(observed, newPool(observed))
 	for i, o := range observed {
-		z := (o.Sum - float64(o.N)*r.center) / r.scale
-		zz += (o.SumSq - 2*r.center*o.Sum + float64(o.N)*r.center*r.center) / (r.scale * r.scale)
+		w := contexts.weights[o.Cell]
+		z := w * (o.Sum - float64(o.N)*r.center) / r.scale
+		zz += w * (o.SumSq - 2*r.center*o.Sum + float64(o.N)*r.center*r.center) / (r.scale * r.scale)
 		n += float64(o.N)
 		for j := range r.size {
-			weighted.Set(i, j, x.At(i, j)*float64(o.N))
+			weighted.Set(i, j, w*x.At(i, j)*float64(o.N))
 			moment.SetVec(j, moment.AtVec(j)+x.At(i, j)*z)
 		}
 	}
@@ -121,7 +123,7 @@ func TestLinearFitAgainstGonum(t *testing.T) {
 		for l := range j + 1 {
 			h.SetSym(j, l, product.At(j, l))
 		}
-		h.SetSym(j, j, h.At(j, j)+1/(r.deviation(j)*r.deviation(j)))
+		h.SetSym(j, j, h.At(j, j)+1/math.Pow(r.unit*r.deviation(j), 2))
 	}
 	var c mat.Cholesky
 	if !c.Factorize(h) {
@@ -135,7 +137,7 @@ func TestLinearFitAgainstGonum(t *testing.T) {
 	if err := c.InverseTo(&inverse); err != nil {
 		t.Fatal(err)
 	}
-	b := 1 + (zz-mat.Dot(&mean, moment))/2
+	b := 1 + (zz+contexts.assumed-mat.Dot(&mean, moment))/2
 	near(t, "b", r.b, b, 1e-9*b)
 	near(t, "a", r.a, 2+n/2, 0)
 	got := make([]float64, r.size)

@@ -26,7 +26,7 @@ type regression struct {
 
 	a, b          float64
 	center, scale float64
-	unit          float64 // of the priors' deviations; see pool.weight
+	unit          float64 // of the priors' deviations; see pool.weight and compareContexts
 
 	theta []float64 // the last draw, of all parameters
 	z     []float64
@@ -38,6 +38,7 @@ type regression struct {
 type example struct {
 	effects        []int32
 	n, sum, square float64
+	weight         float64 // with numbers, see compareContexts
 }
 
 // newRegression fits the model.

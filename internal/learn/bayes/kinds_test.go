@@ -46,3 +46,19 @@ func TestATextAmongAFewNumbersIsACategory(t *testing.T) {
 		t.Errorf("score of the text: got %.2f, want at least 0.9", got)
 	}
 }
+
+// One customer in twenty has spent something, and only these say yes.
+func TestANumberThatIsMostlyZeroIsLearned(t *testing.T) {
+	var src rows
+	for i := range 2000 {
+		spend := 0.0
+		if i%20 == 0 {
+			spend = float64(i + 1)
+		}
+		src = append(src, learn.Example{ID: decision.InteractionID{Index: uint64(i)}, Row: decision.Row{num("spend", spend)}, Positive: spend > 0, Weight: 1})
+	}
+	trained, err := Train(t.Context(), learn.Spec{}, src, learn.TrainOptions{})
+	if err != nil || trained.Metrics.AUC < 0.95 {
+		t.Errorf("got %v and AUC %.2f, want at least 0.95", err, trained.Metrics.AUC)
+	}
+}

@@ -43,6 +43,23 @@ func quantileEdges(values, weights []float64) []float64 {
 	return edges
 }
 
+// leastTail is how many values above the usual one get a bin of their own.
+const leastTail = 10
+
+// withTail adds an edge if the last bin has the median, and some values above it. Deciles put an
+// amount that is 0 in 95 % of the rows into one bin. values are ascending.
+func withTail(edges, values []float64) []float64 {
+	if len(values) == 0 {
+		return edges
+	}
+	median := values[len(values)/2]
+	above := slices.IndexFunc(values, func(v float64) bool { return v > median })
+	if above < 0 || len(values)-above < leastTail || len(edges) > 0 && edges[len(edges)-1] > median {
+		return edges
+	}
+	return append(edges, values[above])
+}
+
 // maxSample is how many values of a field its quantiles are taken from. The
 // standard error of a decile of so many is below 0.28 percentiles (√(¼/n)), far
 // below what moves a bin's likelihood, and a thousand fields take 256 MB.
@@ -108,7 +125,7 @@ func (p *profile) edges() map[string][]float64 {
 	}
 	for name, f := range p.fields {
 		if slices.Sort(f.sample.Values); !f.byHand && f.numeric() {
-			edges[name] = quantileEdges(f.sample.Values, nil)
+			edges[name] = withTail(quantileEdges(f.sample.Values, nil), f.sample.Values)
 		}
 	}
 	return edges

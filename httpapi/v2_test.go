@@ -508,12 +508,12 @@ func TestVisitorsAreFreedAndTheResultsStay(t *testing.T) {
 		}
 		return fmt.Sprint(seen.Table.Exposures(), seen.Table.Visitors(false), seen.Table.Visitors(true))
 	}
-	account := a.Server.engine.Machine.Shares.Account("acme")
-	want, had := counted(), account.Bytes()
+	shares := &a.Server.engine.Machine.Shares // its measured bytes change in the background
+	want, had := counted(), shares.Charged()
 	a.must(403, remove, path+"/visitors", a.editor, "")
 	a.must(204, remove, path+"/visitors", a.admin, "")
-	if view := rt.Actor.Published().View; view.Events != 0 || view.Sticky.Len() != 0 || had-account.Bytes() < 300*visitors {
-		t.Errorf("%d events and %d variants are left, and %d of %d bytes", view.Events, view.Sticky.Len(), account.Bytes(), had)
+	if view := rt.Actor.Published().View; view.Events != 0 || view.Sticky.Len() != 0 || had-shares.Charged() < 300*visitors {
+		t.Errorf("%d events and %d variants are left, and %d of %d bytes", view.Events, view.Sticky.Len(), shares.Charged(), had)
 	}
 	if got := counted(); got != want {
 		t.Errorf("got the counts %s, want %s as before", got, want)

@@ -97,7 +97,7 @@ var may = map[string][]string{
 	"internal/machine": {
 		"actors", "cluster", "snapshot", "internal/admission", "internal/audit", "internal/catalogue", "internal/command", "internal/decision", "internal/decisionlog",
 		"internal/event", "internal/evidence", "internal/evolve", "internal/experiment", "internal/history", "internal/idempotency", "internal/labels", "internal/learn", "internal/learn/types",
-		"internal/erasure", "internal/logsetting", "internal/modelconfig", "internal/monitor", "internal/offers", "internal/optimization", "internal/part", "internal/part/", "internal/pending", "internal/scoring", "internal/state", "internal/stored", "internal/wire",
+		"internal/erasure", "internal/logsetting", "internal/modelconfig", "internal/monitor", "internal/offers", "internal/optimization", "internal/part", "internal/part/", "internal/pending", "internal/scoring", "internal/state", "internal/stored", "internal/vault", "internal/wire",
 	},
 	// The use cases. Each knows the core and the use cases that it builds on, never the engine,
 	// which puts them together.
@@ -133,7 +133,7 @@ var may = map[string][]string{
 	},
 	"internal/engine/optimizations": {
 		"cluster", "internal/attribution", "internal/command", "internal/decision", "internal/engine/core", "internal/engine/jobs", "internal/engine/warehouses", "internal/catalogue", "internal/factorial",
-		"internal/factorial/posterior", "internal/machine", "internal/optimization",
+		"internal/factorial/posterior", "internal/machine", "internal/optimization", "internal/vault",
 	},
 	"internal/engine": {
 		"internal/durable", "actors", "cluster", "internal/engine/", "internal/catalogue", "internal/certificate", "internal/command", "internal/decision", "internal/decisionlog", "internal/endpoint", "internal/history",

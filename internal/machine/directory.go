@@ -17,6 +17,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/monitor"
 	"github.com/praetor-engine/praetor/internal/part"
 	"github.com/praetor-engine/praetor/internal/scoring"
+	"github.com/praetor-engine/praetor/internal/vault"
 )
 
 // Directory is what every request looks up: keys and models. Its maps are
@@ -26,8 +27,8 @@ type Directory struct {
 	Readers    modelconfig.Readers
 	principals atomic.Pointer[map[catalogue.KeyHash]*catalogue.Principal]
 	level      atomic.Uint32
-	pepper     atomic.Pointer[catalogue.Pepper]
-	foreign    atomic.Pointer[map[string]*catalogue.Pepper] // of tenants that came from another cluster
+	pepper     atomic.Pointer[vault.Pepper]
+	foreign    atomic.Pointer[map[string]*vault.Pepper] // of tenants that came from another cluster
 	models     atomic.Pointer[Models]
 	tenants    atomic.Pointer[map[string]catalogue.Tenant]
 	champions  atomic.Pointer[map[familyKey]*Model]
@@ -128,10 +129,10 @@ func (d *Directory) Experiments() map[string]*Experiment {
 func (d *Directory) Level() uint8 { return uint8(d.level.Load()) }
 
 // Pepper returns what makes the hashes of keys, nil before the cluster has settings.
-func (d *Directory) Pepper() *catalogue.Pepper { return d.pepper.Load() }
+func (d *Directory) Pepper() *vault.Pepper { return d.pepper.Load() }
 
 // PepperOf returns what makes the hashes of a tenant's keys.
-func (d *Directory) PepperOf(tenant string) *catalogue.Pepper {
+func (d *Directory) PepperOf(tenant string) *vault.Pepper {
 	if p := load(&d.foreign)[tenant]; p != nil {
 		return p
 	}
@@ -274,16 +275,16 @@ func (m *Machine) refreshChampions() {
 func (m *Machine) refreshSettings() {
 	settings := m.Catalogue.Settings()
 	m.Directory.level.Store(uint32(settings.Level))
-	if p := catalogue.NewPepper(&settings); p != nil {
+	if p := vault.NewPepper(settings.Pepper); p != nil {
 		m.Directory.pepper.Store(p)
 	}
 }
 
 func (m *Machine) refreshKeys() {
-	principals, foreign := m.Catalogue.Principals(), map[string]*catalogue.Pepper{}
+	principals, foreign := m.Catalogue.Principals(), map[string]*vault.Pepper{}
 	for _, t := range m.tenants {
 		if t.Origin.Pepper != "" {
-			foreign[t.ID] = catalogue.NewPepper(&catalogue.Settings{Pepper: t.Origin.Pepper})
+			foreign[t.ID] = vault.NewPepper(t.Origin.Pepper)
 		}
 	}
 	m.Directory.foreign.Store(&foreign)

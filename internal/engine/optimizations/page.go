@@ -15,6 +15,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/optimization"
+	"github.com/praetor-engine/praetor/internal/vault"
 )
 
 // What web pages may do without a key, for optimizations with public_serve.
@@ -61,7 +62,7 @@ func (s *Optimizations) AppendRewardToken(dst []byte, o *Optimizer, visitor stri
 	return base64.RawURLEncoding.AppendEncode(dst, raw)
 }
 
-func rewardMAC(p *catalogue.Pepper, optimization string, at []byte, visitor string) catalogue.KeyHash {
+func rewardMAC(p *vault.Pepper, optimization string, at []byte, visitor string) catalogue.KeyHash {
 	text := append([]byte("reward\x00"), optimization...)
 	return p.Hash(append(append(append(text, 0), at...), visitor...))
 }

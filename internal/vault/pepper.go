@@ -1,4 +1,4 @@
-package catalogue
+package vault
 
 import (
 	"crypto/hmac"
@@ -20,9 +20,9 @@ type hasher struct {
 	sum []byte
 }
 
-// NewPepper returns the pepper of the settings, nil when they have none yet.
-func NewPepper(s *Settings) *Pepper {
-	secret, err := hex.DecodeString(s.Pepper)
+// NewPepper returns the pepper with a secret from the settings, nil when they have none yet.
+func NewPepper(hexadecimal string) *Pepper {
+	secret, err := hex.DecodeString(hexadecimal)
 	if err != nil || len(secret) == 0 { // settings come from our own command
 		return nil
 	}
@@ -32,7 +32,7 @@ func NewPepper(s *Settings) *Pepper {
 }
 
 // Hash returns the HMAC-SHA-256 of a raw key. It does not allocate.
-func (p *Pepper) Hash(raw []byte) (sum KeyHash) {
+func (p *Pepper) Hash(raw []byte) (sum [sha256.Size]byte) {
 	h := p.pool.Get().(*hasher)
 	h.mac.Reset()
 	_, _ = h.mac.Write(raw)

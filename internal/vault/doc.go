@@ -1,6 +1,6 @@
 // Package vault seals the few secrets that the engine must be able to read again:
 // the credentials of other systems. What it seals may go into the log, snapshots
-// and backups; the keys never do.
+// and backups; the keys never do. Secrets that it need only recognize, as API keys, are hashed: see Pepper.
 //
 // # Sealed form
 //

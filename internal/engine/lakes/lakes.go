@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/lakefile"
@@ -122,8 +123,9 @@ type marker struct {
 	Days int `json:"days,omitempty"`
 	// Cluster is the id of the cluster whose history the complete files have. A restored one has another.
 	Cluster string `json:"cluster,omitempty"`
-	// Removed is the sequence of the newest removal that was begun.
-	Removed uint64 `json:"removed,omitempty"`
+	// Removed is the sequence of the newest removal that was begun, RemovedAt its time if that is known.
+	Removed   uint64        `json:"removed,omitempty"`
+	RemovedAt decision.Time `json:"removedAt,omitzero"`
 }
 
 const format = 1

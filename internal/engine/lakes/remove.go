@@ -60,7 +60,7 @@ func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err erro
 		return false, w.expire(ctx)
 	}
 	s := &sweep{tenant: all[0].TenantID, what: lakefile.Removal{Now: decision.TimeOf(now)}}
-	if err := w.noteRemovals(ctx, all[len(all)-1].Sequence); err != nil {
+	if err := w.noteRemovals(ctx, &all[len(all)-1]); err != nil {
 		return false, err
 	}
 	for _, r := range all {

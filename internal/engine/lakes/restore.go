@@ -3,24 +3,33 @@ package lakes
 import (
 	"context"
 	"math"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/lakefile"
+	"github.com/praetor-engine/praetor/internal/part/lake"
 )
 
 // restored reports whether the cluster has gone back to a backup, or to older volumes, since the
 // marker was written. Rows that the history has again may have been removed from complete files.
 func (l *Lakes) restored(m *marker) bool {
-	return m.Cluster != "" && m.Cluster != l.Node.Status().Cluster || m.Removed > l.state().Sequence
+	return m.Cluster != "" && m.Cluster != l.Node.Status().Cluster || m.aheadOf(l.state())
+}
+
+// aheadOf reports whether the marker has a removal that the cluster has forgotten. A new one may have taken its sequence.
+func (m *marker) aheadOf(s *lake.State) bool {
+	return m.Removed > s.Sequence || m.RemovedAt != 0 && slices.ContainsFunc(s.Removals, func(r lake.Removal) bool {
+		return r.Sequence == m.Removed && r.At != m.RemovedAt
+	})
 }
 
 // noteRemovals notes in the marker that files are about to lose rows.
-func (w *Writer) noteRemovals(ctx context.Context, sequence uint64) error {
+func (w *Writer) noteRemovals(ctx context.Context, newest *lake.Removal) error {
 	m, err := w.check(ctx)
-	if err != nil || m.Removed >= sequence {
+	if err != nil || m.Removed > newest.Sequence || m.Removed == newest.Sequence && m.RemovedAt != 0 {
 		return err
 	}
-	m.Removed = sequence
+	m.Removed, m.RemovedAt = newest.Sequence, newest.At
 	return w.writeMarker(ctx, m)
 }
 
@@ -52,6 +61,6 @@ func (w *Writer) refill(ctx context.Context, m *marker) error {
 	if _, err := w.check(ctx); err != nil { // see move
 		return err
 	}
-	m.Cluster, m.Removed = w.Node.Status().Cluster, min(m.Removed, w.state().Sequence)
+	m.Cluster, m.Removed, m.RemovedAt = w.Node.Status().Cluster, min(m.Removed, w.state().Sequence), 0
 	return w.writeMarker(ctx, m)
 }

@@ -24,6 +24,9 @@ func trio(t *testing.T, change ...func(*Config)) []*node {
 	t.Helper()
 	nodes := trioOf(t, nil, change...)
 	nodes[0].newTenant("t1")
+	for _, n := range nodes { // a request is authenticated first, so its node knows the tenant
+		until(t, n.ctx, func() bool { _, ok := n.Machine.Directory.Tenants()["t1"]; return ok })
+	}
 	return nodes
 }
 

@@ -59,6 +59,10 @@ func TestWhatAnIdleBanditCosts(t *testing.T) {
 	l, restored := newLogless(t), newLogless(t)
 	l.apply(encode(t, command.KindCreateTenant, "", command.CreateTenant{ID: "t1", Name: "t1"}))
 	applying := allocationsOf(func() { l.apply(creations...) })
+	// The first restore of a process fills caches, which would count as about 50 bytes of each model.
+	if err := newLogless(t).m.Restore(l.snapshotOf()); err != nil {
+		t.Fatal(err)
+	}
 	from := l.snapshotOf()
 	restored.m.local.Recorder = monitor.NewRecorder(1024, monitor.DefaultWindow)
 	before := restoredBytes()

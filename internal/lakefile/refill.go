@@ -62,7 +62,7 @@ func (r *Refill) files(ctx context.Context, store objectstore.Store) ([]File, er
 }
 
 // readIDs adds the ids that a file has after a log index. The file loses its rows after Through:
-// only a refill for a newer backup writes such rows, and the next range has those that are left.
+// only a refill for a newer backup writes these rows, and the next range has those that are left.
 func (r *Refill) readIDs(ctx context.Context, store objectstore.Store, f *File, after uint64, has map[decision.InteractionID]bool) error {
 	beyond := false
 	if err := read(ctx, store, f, func(rows []struct {

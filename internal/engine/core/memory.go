@@ -188,7 +188,7 @@ var stored = map[command.Kind]bool{
 }
 
 // smallCommand is the size up to which a command needs no room unless it Grows: people must be able to
-// replace a key or a champion on a full node. What such commands store has a bound on its count.
+// replace a key or a champion on a full node. What these commands store has a bound on its count.
 const smallCommand = 2 << 10
 
 // admit refuses a command of so many bytes if it needs memory while that runs short, for the node or

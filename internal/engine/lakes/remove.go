@@ -84,7 +84,7 @@ func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err erro
 	return true, err
 }
 
-// ages tells the age of removals with a date in the future, from a clock that was ahead. It goes by
+// ages gives the age of removals with a date in the future, from a clock that was ahead. It goes by
 // their sequence and the monotonic clock.
 type ages struct {
 	old   uint64 // up to this one, no node is still writing decisions from before

@@ -54,15 +54,15 @@ func TestAuditRetentionAgainstReference(t *testing.T) {
 			}); err != nil || !v.Intact {
 				t.Fatalf("%s: Verify() = %+v, %v", what, v, err)
 			}
-			slack := max(tc.most/auditSteps, 1)
+			slack := max(tc.most/audit.Steps, 1)
 			if int64(len(kept)) > tc.most && int64(len(kept)) > slack || int64(i+1) > tc.most && int64(len(kept)) < tc.most-slack && tc.step == 1000 {
 				t.Fatalf("%s: %d entries kept", what, len(kept))
 			}
 			age := decision.Time(tc.days) * dayMillis
-			if old := at - kept[0].Timestamp; old > age+age/auditSteps+tc.step && len(kept) > 1 {
+			if old := at - kept[0].Timestamp; old > age+age/audit.Steps+tc.step && len(kept) > 1 {
 				t.Fatalf("%s: the oldest entry is %d ms old", what, old)
 			}
-			if n := len(c.tenants["t"].audit.segments); n > 2*auditSteps+2 {
+			if n := len(c.tenants["t"].audit.Document().Segments); n > 2*audit.Steps+2 {
 				t.Fatalf("%s: %d segments", what, n)
 			}
 			at += tc.step

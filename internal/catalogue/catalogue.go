@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/praetor-engine/praetor/internal/audit"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
@@ -42,10 +43,9 @@ type Settings struct {
 
 // Lowers reports whether settings keep less than others.
 func (s *Settings) Lowers(than *Settings) bool {
-	entries, age := s.auditBounds()
-	hadEntries, hadAge := than.auditBounds()
+	is, was := s.auditBounds(), than.auditBounds()
 	return s.MaxHistoryRows < than.MaxHistoryRows || s.MaxHistoryDays < than.MaxHistoryDays ||
-		s.MaxSummaryCustomers < than.MaxSummaryCustomers || entries < hadEntries || age < hadAge
+		s.MaxSummaryCustomers < than.MaxSummaryCustomers || is.Entries < was.Entries || is.Age < was.Age
 }
 
 // Keep takes from other settings what decides how much is stored.
@@ -73,9 +73,9 @@ type Catalogue struct {
 
 	settings    Settings
 	tenants     map[string]*tenant
-	lastOrdinal uint32   // of the newest tenant
-	sequence    uint64   // numbers entities in the order of their making
-	audit       auditLog // the operator's
+	lastOrdinal uint32    // of the newest tenant
+	sequence    uint64    // numbers entities in the order of their making
+	audit       audit.Log // the operator's
 }
 
 // tenant is one tenant's part.
@@ -89,7 +89,7 @@ type tenant struct {
 	experiments  map[string]*experimentRecord
 	active       []*experimentRecord // the active ones, oldest first
 	requests     []decision.Time     // to the registry, in its window; oldest first
-	audit        auditLog
+	audit        audit.Log
 	decisionLogs map[DecisionLogOf]DecisionLog
 	connection   *connectionRecord        // nil: none
 	metrics      map[string]*metricRecord // of the warehouse
@@ -111,7 +111,7 @@ type typeRecord struct {
 
 // New returns an empty catalogue.
 func New() *Catalogue {
-	return &Catalogue{tenants: map[string]*tenant{}, audit: newAuditLog("")}
+	return &Catalogue{tenants: map[string]*tenant{}, audit: audit.NewLog("")}
 }
 
 // Settings returns the replicated settings.
@@ -189,7 +189,7 @@ func (c *Catalogue) CreateTenant(id, name string, at, former decision.Time) (Ten
 		models:       map[string]*ModelRecord{},
 		modelKeys:    map[string]string{},
 		families:     map[string]*family{},
-		audit:        newAuditLog(id),
+		audit:        audit.NewLog(id),
 		sequence:     c.next(),
 	}
 	if c.settings.Level >= LevelFormer {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/praetor-engine/praetor/internal/audit"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/stored"
 )
@@ -22,7 +23,7 @@ type document struct {
 	LastOrdinal uint32           `json:"lastOrdinal"`
 	Sequence    uint64           `json:"sequence"`
 	Tenants     []tenantDocument `json:"tenants"`
-	Audit       *auditDocument   `json:"audit,omitempty"`
+	Audit       *audit.Document  `json:"audit,omitempty"`
 	Lead        uint64           `json:"lead,omitempty"`
 }
 
@@ -41,7 +42,7 @@ type tenantDocument struct {
 	Models           []*modelDocument `json:"models"`
 	Families         []familyDocument `json:"families,omitempty"`
 	RegistryRequests []decision.Time  `json:"registryRequests,omitempty"`
-	Audit            *auditDocument   `json:"audit,omitempty"`
+	Audit            *audit.Document  `json:"audit,omitempty"`
 
 	DecisionLogs []decisionLogDocument `json:"decisionLogs,omitempty"`
 	Warehouse    *sourceDocument       `json:"warehouse,omitempty"`
@@ -86,7 +87,7 @@ func (c *Catalogue) AllTenants() []Tenant {
 
 // Capture returns the present state. It copies references only.
 func (c *Catalogue) Capture() *Capture {
-	doc := document{Settings: c.settings, LastOrdinal: c.lastOrdinal, Sequence: c.sequence, Tenants: []tenantDocument{}, Audit: c.audit.document(), Lead: c.Lead}
+	doc := document{Settings: c.settings, LastOrdinal: c.lastOrdinal, Sequence: c.sequence, Tenants: []tenantDocument{}, Audit: c.audit.Document(), Lead: c.Lead}
 	for _, t := range c.sortedTenants() {
 		doc.Tenants = append(doc.Tenants, t.document())
 	}
@@ -105,7 +106,7 @@ func (t *tenant) document() tenantDocument {
 		d.OutcomeTypes = append(d.OutcomeTypes, typeDocument{o.OutcomeType, o.sequence})
 	}
 	d.captured = slices.AppendSeq(make([]*ModelRecord, 0, len(t.models)), maps.Values(t.models))
-	d.Families, d.RegistryRequests, d.Audit = t.familyDocuments(), slices.Clone(t.requests), t.audit.document()
+	d.Families, d.RegistryRequests, d.Audit = t.familyDocuments(), slices.Clone(t.requests), t.audit.Document()
 	d.DecisionLogs = t.decisionLogDocuments()
 	d.Warehouse = t.warehouse()
 	return d
@@ -138,7 +139,7 @@ func Restore(registry []byte) (*Catalogue, error) {
 	c.lastOrdinal, c.sequence, c.Lead = doc.LastOrdinal, doc.Sequence, doc.Lead
 	c.SetSettings(doc.Settings)
 	var err error
-	if c.audit, err = doc.Audit.log(""); err != nil {
+	if c.audit, err = doc.Audit.Log(""); err != nil {
 		return nil, fmt.Errorf("catalogue: read the registry: %w", err)
 	}
 	for i := range doc.Tenants {
@@ -193,7 +194,7 @@ func (d *tenantDocument) tenant() (*tenant, error) {
 	}
 	t.requests = d.RegistryRequests
 	var err error
-	if t.audit, err = d.Audit.log(t.ID); err != nil {
+	if t.audit, err = d.Audit.Log(t.ID); err != nil {
 		return nil, err
 	}
 	if err := t.restoreFamilies(d.Families); err != nil {

@@ -126,7 +126,7 @@ type Arrival struct{ From *Catalogue }
 // AuditLoss returns the share of the tenant's audit log that the settings would drop.
 func (a Arrival) AuditLoss(s *Settings, steady decision.Time) (most float64) {
 	for _, t := range a.From.tenants {
-		most = max(most, t.audit.loss(s, steady))
+		most = max(most, t.audit.Loss(steady, s.auditBounds()))
 	}
 	return most
 }
@@ -134,10 +134,7 @@ func (a Arrival) AuditLoss(s *Settings, steady decision.Time) (most float64) {
 // Shift adds to the tenant's steady times.
 func (a Arrival) Shift(by decision.Time) {
 	for _, t := range a.From.tenants {
-		for i := range t.audit.segments {
-			t.audit.segments[i].Opened += by
-			t.audit.segments[i].Newest += by
-		}
+		t.audit.Shift(by)
 		for i := range t.requests {
 			t.requests[i] += by
 		}

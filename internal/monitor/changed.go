@@ -57,6 +57,18 @@ func (b *Store) Changed(tenant, model string, spec *learn.Spec, o *decision.Outc
 	}
 }
 
+// changed returns the sums of the changed inputs of some days.
+func (l *Life) changed(from, to Date) (all []ChangedInput) {
+	for _, d := range l.Days {
+		if d.Date >= from && d.Date <= to {
+			for _, c := range d.Changed {
+				all = withChanged(all, c, weekDays*changedInputs)
+			}
+		}
+	}
+	return all
+}
+
 // WithChangedInputs adds input_changed to a model's alerts, for each input that one label changed much
 // more often than the other in the last week.
 func (l *Life) WithChangedInputs(all []Alert, model string, spec *learn.Spec, now decision.Time) []Alert {
@@ -66,7 +78,7 @@ func (l *Life) WithChangedInputs(all []Alert, model string, spec *learn.Spec, no
 	today := DateOf(now)
 	week := l.sum(today-weekDays+1, today)
 	yeses, noes := float64(week.Positives), float64(week.Responses-week.Positives)
-	for _, c := range week.Changed {
+	for _, c := range l.changed(today-weekDays+1, today) {
 		yes, no := float64(c.Positives), float64(c.Responses-c.Positives)
 		if !spec.LearnsInput(c.Field) || !learn.GivesLabelAway(yes, yeses, no, noes) {
 			continue

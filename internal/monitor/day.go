@@ -45,7 +45,7 @@ func (d *Day) clone() *Day {
 	return &c
 }
 
-// add adds another day's counts, except for those of arms.
+// add adds another day's counts, except for those of arms and of changed inputs.
 func (d *Day) add(o *Day) {
 	d.Responses += o.Responses
 	d.Positives += o.Positives
@@ -56,7 +56,4 @@ func (d *Day) add(o *Day) {
 		d.Joined[i].Merge(&o.Joined[i])
 	}
 	d.LogLoss += o.LogLoss
-	for _, c := range o.Changed {
-		d.Changed = withChanged(d.Changed, c, weekDays*changedInputs)
-	}
 }

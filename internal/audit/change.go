@@ -18,6 +18,25 @@ type View struct {
 	Members map[string]stored.Member
 }
 
+// ViewOf returns the view of a struct, nil for none, without some of its members.
+func ViewOf(name string, entity any, without ...string) View {
+	if entity == nil {
+		return View{}
+	}
+	v := View{Name: name, Entity: entity, Members: Members(entity)}
+	for _, name := range without {
+		delete(v.Members, name)
+	}
+	return v
+}
+
+// Members returns the members of a struct. What cannot be encoded is not there:
+// nothing in the catalogue cannot.
+func Members(v any) map[string]stored.Member {
+	members, _ := stored.Members(v)
+	return members
+}
+
 // Differ reports whether an entity was changed.
 func Differ(before, after View) bool {
 	b, a := Changes(before, after, nil)

@@ -38,7 +38,7 @@ func (n *node) outcomesOf(id, kind string, count int) {
 	n.record(all...)
 }
 
-func (n *node) alertsOf(tenant string, f monitoring.AlertFilter) []machine.ModelAlert {
+func (n *node) alertsOf(tenant string, f monitoring.AlertFilter) []monitor.ModelAlert {
 	n.t.Helper()
 	l, err := n.Monitoring.Alerts(tenant, f, core.Page{Limit: 100}, now())
 	if err != nil {
@@ -62,7 +62,7 @@ func TestAlertsOfATenant(t *testing.T) {
 	if len(all) != 3 || all[0].Name != monitor.RuleOneClass || all[0].ModelKey == "" || all[0].ID == "" || all[0].State != monitor.Open {
 		t.Fatalf("alerts %+v, want one of each model", all)
 	}
-	page := func(cursor string) core.List[machine.ModelAlert] {
+	page := func(cursor string) core.List[monitor.ModelAlert] {
 		l, err := n.Monitoring.Alerts(n.tenant, monitoring.AlertFilter{}, core.Page{Limit: 2, Cursor: cursor}, now())
 		if err != nil {
 			t.Fatal(err)
@@ -254,7 +254,7 @@ func TestSnoozedAlerts(t *testing.T) {
 	m := n.oneSided("m")
 	monitoring.NewWatcher(n.Engine.Monitoring).Look(n.ctx, now())
 	id := n.alertsOf(n.tenant, monitoring.AlertFilter{})[0].ID
-	snooze := func(days int) machine.ModelAlert {
+	snooze := func(days int) monitor.ModelAlert {
 		t.Helper()
 		a, _, err := n.Monitoring.Snooze(n.ctx, n.w(), id, days)
 		if err != nil {

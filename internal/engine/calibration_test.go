@@ -53,7 +53,7 @@ func (n *node) promised(model string, at decision.Time, yeses uint32) {
 func TestCalibrationOffOpensAndCloses(t *testing.T) {
 	t.Parallel()
 	const day = 24 * oneHour
-	calibration := func(n *node) []machine.ModelAlert {
+	calibration := func(n *node) []monitor.ModelAlert {
 		return n.alertsOf(n.tenant, monitoring.AlertFilter{State: monitor.Open, Rule: monitor.RuleCalibration})
 	}
 	n, at := fresh(t), now()

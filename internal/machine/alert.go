@@ -14,20 +14,11 @@ var alertCommands = []declared{
 	on(command.KindSnoozeAlert, applySnoozeAlert, unaudited("its alert has the entry: alertsChanged")),
 }
 
-var auditedAlerts = &auditedEntity{"alert", nil, nil}
-
 // An alert opens and closes by the log, once each, so that every node lists the
 // same ones under the same ids, and notifications are facts. The
 // leader looks which rules the models break, and proposes what is new and what is
 // over; the log decides: an alert about what stands already does not open, one that
 // is closed does not close again, so two leaders after each other do no harm.
-
-// ModelAlert is an alert with the model it is about.
-type ModelAlert struct {
-	ModelKey string `json:"modelKey"`
-	Family   string `json:"family"`
-	monitor.AlertRecord
-}
 
 func applyChangeAlerts(m *Machine, ctx *entryContext, tenant string, c command.ChangeAlerts) (Nothing, error) {
 	t := m.tenants[tenant]
@@ -48,17 +39,17 @@ func applyChangeAlerts(m *Machine, ctx *entryContext, tenant string, c command.C
 	return Nothing{}, nil
 }
 
-func applySnoozeAlert(m *Machine, ctx *entryContext, tenant string, c command.SnoozeAlert) (ModelAlert, error) {
+func applySnoozeAlert(m *Machine, ctx *entryContext, tenant string, c command.SnoozeAlert) (monitor.ModelAlert, error) {
 	action, until := "unsnooze", decision.Time(0)
 	if c.Days > 0 {
 		action, until = "snooze", ctx.at+decision.Time(c.Days)*decision.Time(24*time.Hour/time.Millisecond)
 	}
 	before, after, ok := m.Monitor.Snooze(tenant, c.ID, until, m.actorOf(ctx.header), ctx.at)
 	if !ok {
-		return ModelAlert{}, decision.Errorf(decision.KindNotFound, "there is no open alert %q", c.ID)
+		return monitor.ModelAlert{}, decision.Errorf(decision.KindNotFound, "there is no open alert %q", c.ID)
 	}
 	ctx.alerts = append(ctx.alerts, alertChange{action, &before, after})
-	a := ModelAlert{AlertRecord: after}
+	a := monitor.ModelAlert{AlertRecord: after}
 	if rec, err := m.Catalogue.Model(tenant, after.ModelID); err == nil {
 		a.ModelKey, a.Family = rec.Key, rec.Family
 	}
@@ -86,11 +77,11 @@ func (m *Machine) alertsChanged(ctx *entryContext, h *command.Header) {
 		c := &ctx.alerts[i]
 		s, before := &c.after, audit.View{}
 		if c.before != nil {
-			before = auditedAlerts.show(s.Name, c.before)
+			before = audit.ViewOf(s.Name, c.before)
 		}
 		m.writeAudit(ctx, h, &audit.Entry{
 			Action: c.action, EntityType: "alert", EntityID: s.ID, EntityName: s.Name, Actor: m.actorOf(h),
-		}, before, auditedAlerts.show(s.Name, s), alertDetails{s.ModelID, s.Name})
+		}, before, audit.ViewOf(s.Name, s), alertDetails{s.ModelID, s.Name})
 		if rec, err := m.Catalogue.Model(h.Tenant, s.ModelID); err == nil { // else the command deleted it, and its changes have it
 			ctx.changes[len(ctx.changes)-1].Model = &rec.Model
 		}

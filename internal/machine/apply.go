@@ -14,10 +14,16 @@ import (
 // declared is what the machine has to know of a kind of command. Each feature declares
 // its own in a table, next to the functions that apply them.
 type declared struct {
-	kind  command.Kind
-	apply applier
-	audit *auditRule
-	grows bool // refused while the memory of the proposer runs short
+	kind   command.Kind
+	apply  applier
+	audit  *auditRule
+	growth Growth
+}
+
+// Growth says how a kind of command needs memory.
+type Growth struct {
+	Grows bool // refused while the memory of the proposer runs short
+	Stays bool // its payload stays in the catalogue or in an optimization's definition
 }
 
 // commands joins the tables with what the parts declare. Record is not among them: see
@@ -60,21 +66,26 @@ func on[T, R any](kind command.Kind, f func(m *Machine, ctx *entryContext, tenan
 
 // growing marks a kind that makes the state larger by what a client sends.
 func (d declared) growing() declared {
-	d.grows = true
+	d.growth.Grows = true
 	return d
 }
 
-// growing has the kinds that make the state larger by what a client sends.
-var growing = sync.OnceValue(func() map[command.Kind]bool {
-	all := map[command.Kind]bool{command.KindRecord: true}
+// staying marks a kind whose payload stays in memory.
+func (d declared) staying() declared {
+	d.growth.Stays = true
+	return d
+}
+
+var growths = sync.OnceValue(func() map[command.Kind]Growth {
+	all := map[command.Kind]Growth{command.KindRecord: {Grows: true}}
 	for kind, c := range commands(state.NewParts()) {
-		all[kind] = c.grows
+		all[kind] = c.growth
 	}
 	return all
 })
 
-// Grows reports whether a kind of command makes the state larger by what a client sends.
-func Grows(kind command.Kind) bool { return growing()[kind] }
+// GrowthOf returns how a kind of command needs memory.
+func GrowthOf(kind command.Kind) Growth { return growths()[kind] }
 
 func unreadable(err error) error {
 	return &decision.Error{Kind: decision.KindInternal, Op: "engine.Apply", Msg: "the command cannot be read", Err: err}

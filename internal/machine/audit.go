@@ -7,7 +7,6 @@ import (
 	"github.com/praetor-engine/praetor/internal/audit"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/event"
-	"github.com/praetor-engine/praetor/internal/stored"
 )
 
 // Every change leaves an entry in the audit log of its tenant, or of the operator
@@ -94,26 +93,7 @@ func (m *Machine) auditView(e *auditedEntity, tenant, id string) audit.View {
 		return audit.View{}
 	}
 	name, shown := e.view(m, tenant, id)
-	return e.show(name, shown)
-}
-
-// show returns the view of an entity, nil for none.
-func (e *auditedEntity) show(name string, entity any) (v audit.View) {
-	if entity == nil {
-		return v
-	}
-	v = audit.View{Name: name, Entity: entity, Members: membersOf(entity)}
-	for _, name := range e.without {
-		delete(v.Members, name)
-	}
-	return v
-}
-
-// membersOf returns the members of a struct. What cannot be encoded is not there:
-// nothing in the catalogue cannot.
-func membersOf(v any) map[string]stored.Member {
-	members, _ := stored.Members(v)
-	return members
+	return audit.ViewOf(name, shown, e.without...)
 }
 
 // audited applies a command and writes what it changed into the audit log.
@@ -205,7 +185,7 @@ func (m *Machine) runningExperiments(ctx *entryContext, rule *auditRule, tenant 
 func (m *Machine) writeAudit(ctx *entryContext, h *command.Header, e *audit.Entry, before, after audit.View, details any) {
 	ctx.changes = append(ctx.changes, event.Change{Action: e.Action, Before: before.Entity, After: after.Entity, Details: details})
 	e.KeyID, e.RequestID, e.Timestamp = h.KeyID, h.RequestID, ctx.at
-	e.Before, e.After = audit.Changes(before, after, membersOf(details))
+	e.Before, e.After = audit.Changes(before, after, audit.Members(details))
 	done, err := m.Catalogue.AppendAudit(h.Tenant, e, ctx.steady)
 	if err != nil { // a number beyond what JSON's readers hold: kept as its text
 		e.Before, e.After = textOf(e.Before), textOf(e.After)

@@ -13,7 +13,7 @@ import (
 )
 
 var experimentCommands = []declared{
-	on(command.KindCreateExperiment, applyCreateExperiment, audits("create", auditedExperiments, func(c command.CreateExperiment) string { return c.ID })).growing(),
+	on(command.KindCreateExperiment, applyCreateExperiment, audits("create", auditedExperiments, func(c command.CreateExperiment) string { return c.ID })).growing().staying(),
 	on(command.KindUpdateExperiment, applyUpdateExperiment, audits("update", auditedExperiments, func(c command.UpdateExperiment) string { return c.ID })),
 	on(command.KindDeleteExperiment, applyDeleteExperiment, audits("delete", auditedExperiments, func(c command.ExperimentRef) string { return c.ID })),
 	on(command.KindAssignCustomers, applyAssignCustomers, unaudited("who a customer's variant is follows from the experiment")),

@@ -47,7 +47,7 @@ func TestEveryKindIsCountedOrBounded(t *testing.T) {
 		}
 	}
 	for kind := range commands(state.NewParts()) {
-		if Grows(kind) == listed[kind] {
+		if GrowthOf(kind).Grows == listed[kind] {
 			t.Errorf("command kind %d must either be Growing or have a bound in this test", kind)
 		}
 	}

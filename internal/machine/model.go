@@ -27,7 +27,7 @@ var modelCommands = []declared{
 	on(command.KindUpgradeModel, applyUpgradeModel, audits("upgrade", auditedModels, func(c command.UpgradeModel) string { return c.NewID }).
 		with(auditExtras{details: upgradeDetails, experiment: func(c any) string { return c.(command.UpgradeModel).ExperimentID }})).growing(),
 	on(command.KindTransition, applyTransition, audits("transition", auditedModels, func(c command.Transition) string { return c.ID }).
-		with(auditExtras{details: transitionDetails, claimed: func(c any) string { return c.(command.Transition).Transition.Actor }, also: displaced, endsExperiments: true})),
+		with(auditExtras{details: transitionDetails, claimed: func(c any) string { return c.(command.Transition).Transition.Actor }, also: displaced, endsExperiments: true})).staying(),
 }
 
 // The history of metrics has the metrics as its newest, and the entry has the time.
@@ -300,7 +300,7 @@ func updateDetails(c, _ any) any {
 }
 
 func fieldsSet(f *catalogue.ModelFields) (names []string) {
-	for name, field := range membersOf(f) {
+	for name, field := range audit.Members(f) {
 		if field.Set {
 			names = append(names, name)
 		}

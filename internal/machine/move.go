@@ -24,7 +24,7 @@ import (
 
 var moveCommands = []declared{
 	on(command.KindMoveTenant, applyMoveTenant, audits("move", auditedTenants, func(c command.MoveTenant) string { return c.ID })),
-	{kind: command.KindImportTenant, apply: applyImportTenant, audit: unaudited("the tenant has an entry when it is complete"), grows: true},
+	{kind: command.KindImportTenant, apply: applyImportTenant, audit: unaudited("the tenant has an entry when it is complete"), growth: Growth{Grows: true}},
 	on(command.KindLeap, applyLeap, unaudited("changes nothing that exists")),
 }
 

@@ -14,15 +14,15 @@ import (
 )
 
 var optimizationCommands = []declared{
-	on(command.KindCreateOptimization, applyCreateOptimization, audits("create", auditedOptimizations, func(c command.CreateOptimization) string { return c.ID })).growing(),
-	on(command.KindUpdateOptimization, applyUpdateOptimization, audits("update", auditedOptimizations, func(c command.UpdateOptimization) string { return c.ID })),
+	on(command.KindCreateOptimization, applyCreateOptimization, audits("create", auditedOptimizations, func(c command.CreateOptimization) string { return c.ID })).growing().staying(),
+	on(command.KindUpdateOptimization, applyUpdateOptimization, audits("update", auditedOptimizations, func(c command.UpdateOptimization) string { return c.ID })).staying(),
 	on(command.KindForgetVisitors, applyForgetVisitors, audits("forget-visitors", auditedOptimizations, func(c command.ForgetVisitors) string { return c.ID })),
 	on(command.KindCreateOptimizationModel, applyCreateOptimizationModel, audits("create", auditedOptimizationModels, func(c command.CreateOptimizationModel) string { return c.ModelID })),
 	on(command.KindDeleteOptimizationModel, applyDeleteOptimizationModel, audits("delete", auditedOptimizationModels, func(c command.ModelRef) string { return c.ID })),
 	on(command.KindBeginOptimizationTraining, applyBeginOptimizationTraining, unaudited("a training has an entry when its result is there")),
 	on(command.KindEndOptimizationTraining, applyEndOptimizationTraining, unaudited("a training has an entry when its result is there")),
 	on(command.KindInstallOptimizationTraining, applyInstallOptimizationTraining, audits("train", auditedOptimizationModels, func(c command.InstallOptimizationTraining) string { return c.ModelID })),
-	{kind: command.KindRecordEvents, apply: applyRecordEvents, audit: unaudited("what visitors do is no change of anybody's"), grows: true},
+	{kind: command.KindRecordEvents, apply: applyRecordEvents, audit: unaudited("what visitors do is no change of anybody's"), growth: Growth{Grows: true}},
 }
 
 var (

@@ -14,7 +14,7 @@ func declaration(p part.Part, c part.Command) declared {
 	if c.Entity != nil {
 		rule = &auditRule{action: c.Action, entity: audited(c.Entity), id: c.ID}
 	}
-	return declared{kind: c.Kind, audit: rule, grows: c.Grows, apply: func(m *Machine, ctx *entryContext, h *command.Header, payload string) (any, error) {
+	return declared{kind: c.Kind, audit: rule, growth: Growth{Grows: c.Grows}, apply: func(m *Machine, ctx *entryContext, h *command.Header, payload string) (any, error) {
 		v, err := c.Decode(payload)
 		if err != nil {
 			return nil, unreadable(err)

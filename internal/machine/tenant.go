@@ -12,9 +12,9 @@ import (
 var tenantCommands = []declared{
 	on(command.KindCreateTenant, applyCreateTenant, audits("create", auditedTenants, func(c command.CreateTenant) string { return c.ID })).growing(),
 	on(command.KindDeleteTenant, applyDeleteTenant, audits("delete", auditedTenants, func(c command.DeleteTenant) string { return c.ID })),
-	on(command.KindCreateKey, applyCreateKey, audits("create", auditedKeys, func(c command.CreateKey) string { return c.Key.ID })),
+	on(command.KindCreateKey, applyCreateKey, audits("create", auditedKeys, func(c command.CreateKey) string { return c.Key.ID })).staying(),
 	on(command.KindRevokeKey, applyRevokeKey, audits("revoke", auditedKeys, func(c command.RevokeKey) string { return c.ID })),
-	on(command.KindCreateOutcomeType, applyCreateOutcomeType, audits("create", auditedOutcomeTypes, func(c command.PutOutcomeType) string { return c.Type.Key })).growing(),
+	on(command.KindCreateOutcomeType, applyCreateOutcomeType, audits("create", auditedOutcomeTypes, func(c command.PutOutcomeType) string { return c.Type.Key })).growing().staying(),
 	on(command.KindUpdateOutcomeType, applyUpdateOutcomeType, audits("update", auditedOutcomeTypes, func(c command.PutOutcomeType) string { return c.Type.Key })),
 	on(command.KindDeleteOutcomeType, applyDeleteOutcomeType, audits("delete", auditedOutcomeTypes, func(c command.DeleteOutcomeType) string { return c.Key })),
 }

@@ -6,9 +6,9 @@ import (
 )
 
 var warehouseCommands = []declared{
-	on(command.KindCreateConnection, applyCreateConnection, audits("create", auditedConnections, func(c command.CreateConnection) string { return c.Connection.ID })).growing(),
+	on(command.KindCreateConnection, applyCreateConnection, audits("create", auditedConnections, func(c command.CreateConnection) string { return c.Connection.ID })).growing().staying(),
 	on(command.KindDeleteConnection, applyDeleteConnection, audits("delete", auditedConnections, func(c command.DeleteConnection) string { return c.ID })),
-	on(command.KindCreateWarehouseMetric, applyCreateWarehouseMetric, audits("create", auditedWarehouseMetrics, func(c command.CreateWarehouseMetric) string { return c.Metric.ID })).growing(),
+	on(command.KindCreateWarehouseMetric, applyCreateWarehouseMetric, audits("create", auditedWarehouseMetrics, func(c command.CreateWarehouseMetric) string { return c.Metric.ID })).growing().staying(),
 	on(command.KindDeleteWarehouseMetric, applyDeleteWarehouseMetric, audits("delete", auditedWarehouseMetrics, func(c command.DeleteWarehouseMetric) string { return c.ID })),
 }
 

@@ -42,6 +42,13 @@ type AlertRecord struct {
 	Alert
 }
 
+// ModelAlert is an alert with the model it is about.
+type ModelAlert struct {
+	ModelKey string `json:"modelKey"`
+	Family   string `json:"family"`
+	AlertRecord
+}
+
 // snoozed reports whether the alert is put off at a time.
 func (s *AlertRecord) snoozed(now decision.Time) bool { return s.SnoozedUntil > now }
 

@@ -181,12 +181,6 @@ func (m *Memory) collect() bool {
 	return true
 }
 
-// stored has the kinds of commands whose payload stays in the catalogue or in an optimization's definition.
-var stored = map[command.Kind]bool{
-	command.KindCreateKey: true, command.KindCreateOutcomeType: true, command.KindCreateConnection: true, command.KindCreateWarehouseMetric: true,
-	command.KindCreateExperiment: true, command.KindCreateOptimization: true, command.KindUpdateOptimization: true, command.KindTransition: true,
-}
-
 // smallCommand is the size up to which a command needs no room unless it Grows: people must be able to
 // replace a key or a champion on a full node. What these commands store has a bound on its count.
 const smallCommand = 2 << 10
@@ -194,15 +188,16 @@ const smallCommand = 2 << 10
 // admit refuses a command of so many bytes if it needs memory while that runs short, for the node or
 // for its tenant.
 func (m *Memory) admit(kind command.Kind, tenant string, bytes int64) (err error) {
+	growth := machine.GrowthOf(kind)
 	switch {
-	case machine.Grows(kind):
+	case growth.Grows:
 		err = m.Admit(tenant, 0)
-	case stored[kind] && bytes > smallCommand:
+	case growth.Stays && bytes > smallCommand:
 		err = m.Fits(tenant, bytes)
 	default:
 		return nil // and reserves nothing: no quota would bound that
 	}
-	if err == nil && stored[kind] {
+	if err == nil && growth.Stays {
 		m.reserve(tenant, bytes)
 	}
 	return err

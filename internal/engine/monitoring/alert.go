@@ -51,18 +51,18 @@ const (
 
 // Alerts lists a tenant's alerts by model: those that stand, as of now, and those
 // that were closed, as they were opened.
-func (s *Monitoring) Alerts(tenant string, f AlertFilter, page core.Page, now decision.Time) (core.List[machine.ModelAlert], error) {
+func (s *Monitoring) Alerts(tenant string, f AlertFilter, page core.Page, now decision.Time) (core.List[monitor.ModelAlert], error) {
 	return core.ListByName(page, s.alerts(tenant, &f, now), alertPlace)
 }
 
 // alertPlace orders alerts as their list does.
-func alertPlace(a *machine.ModelAlert) string {
+func alertPlace(a *monitor.ModelAlert) string {
 	return strings.Join([]string{a.ModelID, a.Name, a.Field, a.Member, a.ID}, "\x00")
 }
 
 // alerts returns the alerts of a tenant that the filter permits, in their order.
-func (s *Monitoring) alerts(tenant string, f *AlertFilter, now decision.Time) []machine.ModelAlert {
-	all := []machine.ModelAlert{}
+func (s *Monitoring) alerts(tenant string, f *AlertFilter, now decision.Time) []monitor.ModelAlert {
+	all := []monitor.ModelAlert{}
 	for id, life := range s.Machine.Monitor.Tenant(tenant) {
 		mr, err := s.Machine.Directory.Find(tenant, id)
 		if err != nil || (f.ModelID != "" && f.ModelID != id) {
@@ -78,11 +78,11 @@ func (s *Monitoring) alerts(tenant string, f *AlertFilter, now decision.Time) []
 		m := &mr.Record().Model
 		for _, alert := range found {
 			if (f.Rule == "" || f.Rule == alert.Name) && (f.Severity == "" || f.Severity == alert.Severity) {
-				all = append(all, machine.ModelAlert{ModelKey: m.Key, Family: m.Family, AlertRecord: alert})
+				all = append(all, monitor.ModelAlert{ModelKey: m.Key, Family: m.Family, AlertRecord: alert})
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b machine.ModelAlert) int { return strings.Compare(alertPlace(&a), alertPlace(&b)) })
+	slices.SortFunc(all, func(a, b monitor.ModelAlert) int { return strings.Compare(alertPlace(&a), alertPlace(&b)) })
 	return all
 }
 
@@ -197,9 +197,9 @@ const MaxSnoozeDays = 90
 
 // Snooze puts an open alert off for some days; 0 makes it due at once. It ends with the
 // alert.
-func (s *Monitoring) Snooze(ctx context.Context, w core.Write, id string, days int) (machine.ModelAlert, core.Receipt, error) {
+func (s *Monitoring) Snooze(ctx context.Context, w core.Write, id string, days int) (monitor.ModelAlert, core.Receipt, error) {
 	if days < 0 || days > MaxSnoozeDays {
-		return machine.ModelAlert{}, core.Receipt{}, decision.Invalid("days", "must be a whole number from 1 to %d, got %d", MaxSnoozeDays, days)
+		return monitor.ModelAlert{}, core.Receipt{}, decision.Invalid("days", "must be a whole number from 1 to %d, got %d", MaxSnoozeDays, days)
 	}
-	return core.Do[machine.ModelAlert](ctx, s.Core, w.Header(command.KindSnoozeAlert), command.SnoozeAlert{ID: id, Days: days})
+	return core.Do[monitor.ModelAlert](ctx, s.Core, w.Header(command.KindSnoozeAlert), command.SnoozeAlert{ID: id, Days: days})
 }

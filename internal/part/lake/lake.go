@@ -145,11 +145,17 @@ func (l *Lake) close(_ *part.Entry, c Close) (part.Nothing, error) {
 	return part.Nothing{}, nil
 }
 
+// LevelWritten is the level of the log from which Written may go back. Before, a clock that was
+// ahead hid all lag until its date.
+const LevelWritten = 18
+
 func (l *Lake) move(e *part.Entry, c Move) (part.Nothing, error) {
 	if l.state.ID != c.ID {
 		return part.Nothing{}, decision.Errorf(decision.KindConflict, "the cluster has another lake by now")
 	}
-	l.state.Written = max(l.state.Written, c.Written)
+	if c.Written > l.state.Written || c.Written != 0 && e.Level >= LevelWritten {
+		l.state.Written = c.Written
+	}
 	for _, m := range c.Completed {
 		i, found := l.state.find(m.Tenant)
 		if l.state.Position(m.Tenant).Through != m.From {

@@ -260,6 +260,14 @@ groups:
           summary: "Many outcomes come when their decisions are forgotten, so models expect less than is true"
           runbook: docs/runbook.md#praetoroutcomestoolate
 
+      - alert: PraetorDecisionLogLoses
+        expr: increase(praetor_decision_log_lost_total[15m]) + increase(praetor_decision_log_dropped_total[15m]) > 0
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not log all decisions that it should"
+          runbook: docs/runbook.md#praetordecisionlogloses
+
       - alert: PraetorTrainingFails
         expr: sum by (job) (increase(praetor_automatic_trainings_failed_total[6h])) > 0
         labels: {severity: warning}

@@ -317,3 +317,23 @@ tests:
               runbook: docs/runbook.md#praetorreplicasdiffer
       - eval_time: 12m
         alertname: PraetorReplicasDiffer
+
+  - name: a decision log that goes on losing records, not one that lost some once
+    interval: 1m
+    input_series:
+      - series: 'praetor_decision_log_lost_total{job="praetor", instance="n1"}'
+        values: '0+10x40'
+      - series: 'praetor_decision_log_dropped_total{job="praetor", instance="n1"}'
+        values: '0x40'
+      - series: 'praetor_decision_log_lost_total{job="praetor", instance="n2"}'
+        values: '0x40'
+      - series: 'praetor_decision_log_dropped_total{job="praetor", instance="n2"}'
+        values: '0x10 500x30'
+    alert_rule_test:
+      - eval_time: 24m
+        alertname: PraetorDecisionLogLoses
+        exp_alerts:
+          - exp_labels: {severity: warning, job: praetor, instance: n1}
+            exp_annotations:
+              summary: n1 does not log all decisions that it should
+              runbook: docs/runbook.md#praetordecisionlogloses

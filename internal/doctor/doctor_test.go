@@ -89,6 +89,12 @@ func TestDoctorSeesTenantsThatCannotWrite(t *testing.T) {
 	}
 }
 
+func TestDoctorSeesHolesInTheDecisionLog(t *testing.T) {
+	if got := OfNode(client.NodeMetrics{"praetor_decision_log_lost_total": 1}); len(got) != 1 || got[0].Runbook != "praetordecisionlogloses" {
+		t.Errorf("got %v, want praetordecisionlogloses", got)
+	}
+}
+
 func TestDoctorSeesNodesThatAllDiffer(t *testing.T) {
 	if got := OfNode(client.NodeMetrics{"praetor_replica_no_majority": 1}); len(got) != 1 || got[0].Runbook != "praetorreplicasdiffer" {
 		t.Errorf("got %v, want praetorreplicasdiffer", got)

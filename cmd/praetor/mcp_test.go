@@ -35,6 +35,11 @@ func TestToolServer(t *testing.T) {
 		}
 	}
 	decidedTest(t, engine, "old", "new")
+	testWith(t, engine, "rich", "poor", func(o *api.Outcome, challenger, tenth int) { // equal rates
+		if tenth < 4 {
+			o.Outcome, o.ConversionValue = "accept", new(float64(100-90*challenger))
+		}
+	})
 	connect := func(role string) *mcp.ClientSession {
 		t.Helper()
 		here, there := mcp.NewInMemoryTransports()
@@ -97,6 +102,7 @@ func TestToolServer(t *testing.T) {
 		{"model", `{"model":"nobody"}`, "nobody", true},
 		{"model", `{}`, "model", true},
 		{"promote", `{"model":"next"}`, "draft", true},
+		{"promote", `{"model":"poor"}`, `earned less than another model in the experiment "rich-or-poor"`, true},
 		{"promote", `{"model":"new"}`, `"newStatus":"champion"`, false},
 		{"promote", `{"model":"old"}`, `worse than another model's in the experiment "old-or-new"`, true},
 	} {
@@ -120,6 +126,17 @@ func TestToolServer(t *testing.T) {
 // decidedTest makes a champion and a challenger, and an experiment that the challenger wins.
 func decidedTest(t *testing.T, engine *client.Client, champion, challenger string) {
 	t.Helper()
+	testWith(t, engine, champion, challenger, func(o *api.Outcome, challenger, tenth int) {
+		if tenth <= 4*challenger { // 10 % and 50 %
+			o.Outcome = "accept"
+		}
+	})
+}
+
+// testWith makes a champion, a challenger and their experiment. Its outcomes are refusals unless
+// answer changes them; challenger is 0 or 1.
+func testWith(t *testing.T, engine *client.Client, champion, challenger string, answer func(o *api.Outcome, challenger, tenth int)) {
+	t.Helper()
 	ctx := t.Context()
 	must := func(_ any, err error) {
 		t.Helper()
@@ -129,7 +146,7 @@ func decidedTest(t *testing.T, engine *client.Client, champion, challenger strin
 	}
 	var ids []string
 	for _, key := range []string{champion, challenger} {
-		m, err := engine.Models.Create(ctx, api.NewModel{Key: key, Name: "Cards", ModelType: "bayesian", Status: "active"})
+		m, err := engine.Models.Create(ctx, api.NewModel{Key: key, Name: "Cards of " + champion, ModelType: "bayesian", Status: "active"})
 		must(m, err)
 		must(engine.Models.Transition(ctx, key, api.Transition{Status: "challenger"}))
 		ids = append(ids, m.ID)
@@ -142,9 +159,7 @@ func decidedTest(t *testing.T, engine *client.Client, champion, challenger strin
 	var outcomes []api.Outcome
 	for i := range 800 {
 		o := api.Outcome{CustomerID: fmt.Sprint("T", i), ModelID: ids[i%2], OfferID: "card", Outcome: "dismiss"}
-		if i/2%10 <= 4*(i%2) { // 10 % and 50 %
-			o.Outcome = "accept"
-		}
+		answer(&o, i%2, i/2%10)
 		outcomes = append(outcomes, o)
 	}
 	must(engine.RespondBulk(ctx, outcomes))

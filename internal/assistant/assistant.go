@@ -134,9 +134,16 @@ func refuseLoser(ctx context.Context, engine *client.Client, model string) error
 		if err != nil {
 			return err
 		}
+		const byHand = "a person can promote it all the same, with the console or the CLI"
 		for _, v := range results.Variants {
-			if v.Anytime.Conclusive && v.ModelID != "" && (champion && v.Anytime.Lower > 0 || v.ModelID == m.ID && v.Anytime.Upper < 0) {
-				return fmt.Errorf("the rate of %q was worse than another model's in the experiment %q; a person can promote it all the same, with the console or the CLI", m.Key, e.Key)
+			lost := func(a *api.Anytime) bool {
+				return a != nil && a.Conclusive && v.ModelID != "" && (champion && a.Lower > 0 || v.ModelID == m.ID && a.Upper < 0)
+			}
+			switch {
+			case lost(&v.Anytime):
+				return fmt.Errorf("the rate of %q was worse than another model's in the experiment %q; %s", m.Key, e.Key, byHand)
+			case v.Value != nil && lost(v.Value.Anytime):
+				return fmt.Errorf("%q earned less than another model in the experiment %q; %s", m.Key, e.Key, byHand)
 			}
 		}
 		break

@@ -198,6 +198,9 @@ func (s *Registry) importLightGBM(ctx context.Context, w core.Write, in Import) 
 	if isText {
 		f.ModelState = slices.Concat([]byte(`{"model":`), in.Model, []byte{'}'})
 	}
+	if err := boosted.CheckCategories(f.ModelState); err != nil {
+		return nil, core.Receipt{}, atPath(err, "modelState", "model")
+	}
 	m, receipt, err := s.CreateModel(ctx, w, f)
 	return m, receipt, atPath(err, "modelState", "model")
 }

@@ -116,6 +116,32 @@ func (m *model) categoricalFeatures(n int) []int {
 	return nil
 }
 
+// CheckCategories refuses a modelState if a list of pandas_categorical fits a numerical feature
+// better than the feature that would get it. LightGBM takes the codes of a column for numbers if its
+// categories are ordered, or if categorical_feature names other columns. It is for imports alone, so that
+// stored models still load. Other problems are left to New.
+func CheckCategories(raw json.RawMessage) error {
+	var p decision.Problems
+	_, m, given := parseState(raw, &p)
+	if p.Err() != nil || m == nil || given != nil {
+		return nil
+	}
+	numbers := map[int]string{} // by their highest values
+	for i, in := range m.infos {
+		if in.kind == numericalInfo && in.highest > 0 {
+			numbers[in.highest] = m.names[i]
+		}
+	}
+	for k, i := range m.categoricalFeatures(len(m.categories)) {
+		last := len(m.categories[k]) - 1
+		if other, fits := numbers[last]; fits && m.infos[i].kind == categoricalInfo && m.infos[i].highest < last {
+			notePlace(&p, problemf("pandas_categorical", "has %d categories in list %d, which may be those of %s or of %s; give \"columns\"", last+1, k, quote(other), quote(m.names[i])))
+			break
+		}
+	}
+	return p.Err()
+}
+
 // Bounds of a state's columns.
 const (
 	maxNameLength      = 4096

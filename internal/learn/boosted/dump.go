@@ -124,7 +124,9 @@ func locate(raw []byte, err error) error {
 // problem.
 func (m *model) readDumpInfos(raw json.RawMessage) {
 	var infos map[string]struct {
-		Values []int `json:"values"`
+		Values []int           `json:"values"`
+		Least  json.RawMessage `json:"min_value"`
+		Most   json.RawMessage `json:"max_value"`
 	}
 	if len(raw) == 0 || json.Unmarshal(raw, &infos) != nil {
 		return
@@ -134,7 +136,7 @@ func (m *model) readDumpInfos(raw json.RawMessage) {
 		case ok && len(in.Values) > 0:
 			m.infos[i] = info{categoricalInfo, slices.Max(in.Values)}
 		case ok:
-			m.infos[i].kind = numericalInfo
+			m.infos[i] = numerical(string(in.Least), string(in.Most))
 		}
 	}
 }

@@ -51,7 +51,15 @@ type model struct {
 // info is what feature_infos says of a feature.
 type info struct {
 	kind    infoKind
-	highest int // code of a categorical feature
+	highest int // code of a categorical feature; of a numerical one, if its range may be that of codes
+}
+
+// numerical returns the info of a number with a range.
+func numerical(least, most string) info {
+	if n, err := strconv.Atoi(most); err == nil && least == "0" {
+		return info{numericalInfo, n}
+	}
+	return info{kind: numericalInfo}
 }
 
 type infoKind uint8

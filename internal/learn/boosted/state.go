@@ -39,21 +39,30 @@ type textJSON struct {
 
 // readState reads the API's modelState; problems are noted at their paths.
 func readState(raw json.RawMessage, p *decision.Problems) (state, *forest) {
+	s, m, columns := parseState(raw, p)
+	switch {
+	case p.Err() != nil:
+		return s, nil
+	case s.form == formNone:
+		return s, untrained()
+	}
+	f, err := newForest(m, columns)
+	notePlace(p, err)
+	return s, f
+}
+
+// parseState returns the model of a modelState, and its columns if they are given.
+func parseState(raw json.RawMessage, p *decision.Problems) (s state, m *model, columns []Column) {
 	if err := checkLengths(raw); err != nil {
 		notePlace(p, err)
-		return state{}, nil
+		return s, nil, nil
 	}
 	o := encode.ReadObject(raw, "modelState", p)
-	var s state
-	var m *model
-	var columns []Column
 	dumped := o.Has("tree_info") || o.Has("trees")
 	switch {
-	case len(o.Keys()) == 0:
-		return s, untrained()
+	case len(o.Keys()) == 0: // untrained
 	case o.Has("model") && dumped:
 		p.Addf("modelState", "must have model or tree_info, got both")
-		return s, nil
 	case o.Has("model"):
 		s = state{form: formText, source: o.Text("model", "", maxBytes)}
 		m = readText(s.source, p)
@@ -68,14 +77,8 @@ func readState(raw json.RawMessage, p *decision.Problems) (state, *forest) {
 		m, columns = parseDump(raw, p)
 	default:
 		p.Addf("modelState", `must be LightGBM's dump with "tree_info", or its text as "model"`)
-		return s, nil
 	}
-	if p.Err() != nil {
-		return s, nil
-	}
-	f, err := newForest(m, columns)
-	notePlace(p, err)
-	return s, f
+	return s, m, columns
 }
 
 // checkLengths refuses lists that are too long before their items take memory.

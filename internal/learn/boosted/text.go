@@ -135,7 +135,8 @@ func (m *model) readInfos(s string) error {
 		switch {
 		case text == "none":
 		case strings.HasPrefix(text, "["):
-			m.infos[i].kind = numericalInfo
+			least, most, _ := strings.Cut(strings.Trim(text, "[]"), ":")
+			m.infos[i] = numerical(least, most)
 		default:
 			m.infos[i].kind = categoricalInfo
 			for code := range strings.SplitSeq(text, ":") {

@@ -37,11 +37,11 @@ func backupWith(t *testing.T, sections map[string]string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	registry, err := catalogue.New().Capture().Registry()
-	if err != nil {
+	var registry strings.Builder
+	if err := catalogue.New().Capture().Encode(&registry); err != nil {
 		t.Fatal(err)
 	}
-	sections["registry"], sections["models"] = string(registry), "\x02\x00"
+	sections["registry"], sections["models"] = registry.String(), "\x02\x00"
 	for name, form := range sections {
 		if dir, file := path.Split(name); dir != "" {
 			at, err := w.Dir(path.Clean(dir))

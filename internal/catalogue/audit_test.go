@@ -68,7 +68,7 @@ func TestAuditRetentionAgainstReference(t *testing.T) {
 			at += tc.step
 		}
 		// A snapshot in between changes nothing of what follows.
-		raw, err := c.Capture().Registry()
+		raw, err := c.Capture().encoded()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -81,8 +81,8 @@ func TestAuditRetentionAgainstReference(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		one, _ := c.Capture().Registry()
-		two, _ := again.Capture().Registry()
+		one, _ := c.Capture().encoded()
+		two, _ := again.Capture().encoded()
 		if string(one) != string(two) {
 			t.Errorf("%+v: after a snapshot\n%s, want\n%s", tc, two, one)
 		}
@@ -97,7 +97,7 @@ func TestRestoreRefusesContradictoryAudits(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	raw, err := c.Capture().Registry()
+	raw, err := c.Capture().encoded()
 	if err != nil {
 		t.Fatal(err)
 	}

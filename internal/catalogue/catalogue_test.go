@@ -184,7 +184,7 @@ func TestRestoreRefusesContradictions(t *testing.T) {
 		stand(t, c, id, decision.RegistryChallenger)
 		stand(t, c, id, decision.RegistryChampion)
 	}
-	good, err := c.Capture().Registry()
+	good, err := c.Capture().encoded()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -222,7 +222,7 @@ func FuzzRestore(f *testing.F) {
 	_, _ = c.CountRegistryRequest("t", 3)
 	stand(f, c, "m", decision.RegistryChallenger)
 	stand(f, c, "m", decision.RegistryChampion)
-	registry, err := c.Capture().Registry()
+	registry, err := c.Capture().encoded()
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -278,7 +278,7 @@ func TestFormerDeletedAt(t *testing.T) {
 		return c
 	}
 	for level, want := range map[uint8]decision.Time{LevelFormer - 1: 0, LevelFormer: 5} {
-		form, err := with(level, 5).Capture().Registry()
+		form, err := with(level, 5).Capture().encoded()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -320,4 +320,10 @@ func TestKeysAreBounded(t *testing.T) {
 			t.Errorf("%s: an older log has no bound, got %v", tenant, err)
 		}
 	}
+}
+
+func (c *Capture) encoded() ([]byte, error) {
+	var b bytes.Buffer
+	err := c.Encode(&b)
+	return b.Bytes(), err
 }

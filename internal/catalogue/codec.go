@@ -3,6 +3,7 @@ package catalogue
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -47,7 +48,7 @@ type tenantDocument struct {
 	DecisionLogs []decisionLogDocument `json:"decisionLogs,omitempty"`
 	Warehouse    *sourceDocument       `json:"warehouse,omitempty"`
 
-	captured []*ModelRecord // in any order; Registry makes Models of them
+	captured []*ModelRecord // in any order; Encode makes Models of them
 }
 
 type keyDocument struct {
@@ -112,9 +113,9 @@ func (t *tenant) document() tenantDocument {
 	return d
 }
 
-// Registry returns the encoded registry: JSON. Models and families are sorted here and not by
+// Encode writes the registry as JSON. Models and families are sorted here and not by
 // Capture, for which the log waits.
-func (c *Capture) Registry() ([]byte, error) {
+func (c *Capture) Encode(w io.Writer) error {
 	doc := c.doc
 	doc.Tenants = slices.Clone(doc.Tenants)
 	for i := range doc.Tenants {
@@ -126,10 +127,10 @@ func (c *Capture) Registry() ([]byte, error) {
 		d.Families = slices.Clone(d.Families)
 		slices.SortFunc(d.Families, func(a, b familyDocument) int { return strings.Compare(a.Name, b.Name) })
 	}
-	return stored.Marshal(&doc)
+	return stored.Write(w, &doc)
 }
 
-// Restore reads a catalogue from what Registry wrote.
+// Restore reads a catalogue from what Encode wrote.
 func Restore(registry []byte) (*Catalogue, error) {
 	var doc document
 	if err := stored.Unmarshal(registry, &doc); err != nil {
@@ -158,7 +159,7 @@ func Restore(registry []byte) (*Catalogue, error) {
 	return c, nil
 }
 
-// tenant makes the tenant, or says what in it cannot have come from Registry.
+// tenant makes the tenant, or says what in it cannot have come from Encode.
 func (d *tenantDocument) tenant() (*tenant, error) {
 	t := &tenant{
 		Tenant:       Tenant{ID: d.ID, Name: d.Name, CreatedAt: d.CreatedAt, Sandbox: d.Sandbox, Move: d.Move, Origin: d.Origin, FormerDeletedAt: d.FormerDeletedAt, Ordinal: d.Ordinal},

@@ -87,7 +87,7 @@ func experimentsOf(t testing.TB, c *Catalogue) (full, digest string) {
 func reopened(t testing.TB, c *Catalogue) *Catalogue {
 	t.Helper()
 	captured := c.Capture()
-	registry, err := captured.Registry()
+	registry, err := captured.encoded()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -452,7 +452,7 @@ func (r *run) checkModels(t *rapid.T, w *referenceTenant) {
 // encoded is everything a snapshot has of a catalogue.
 func encoded(t fataler, c *Catalogue) string {
 	capture := c.Capture()
-	registry, err := capture.Registry()
+	registry, err := capture.encoded()
 	if err != nil {
 		t.Fatalf("Registry() = %v", err)
 	}
@@ -463,7 +463,7 @@ type fataler interface{ Fatalf(string, ...any) }
 
 func restored(t fataler, c *Catalogue) *Catalogue {
 	capture := c.Capture()
-	registry, err := capture.Registry()
+	registry, err := capture.encoded()
 	if err != nil {
 		t.Fatalf("Registry() = %v", err)
 	}

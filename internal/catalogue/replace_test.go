@@ -37,7 +37,7 @@ func TestAReplacementIsStoredFromItsLevel(t *testing.T) {
 		if _, err := c.UpdateModel("t", "m", &ModelFields{ModelState: emptyObject}, "me", false, 5); err != nil {
 			t.Fatal(err)
 		}
-		stored, err := c.Capture().Registry()
+		stored, err := c.Capture().encoded()
 		if err == nil {
 			c, err = Restore(stored)
 		}

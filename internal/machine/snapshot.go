@@ -52,11 +52,7 @@ func (m *Machine) captureModels() []state.CapturedModel {
 // cut and never less.
 func (c *machineCapture) Persist(w *snapshot.Writer) error {
 	for _, p := range c.parts {
-		form, err := p.Encode(nil)
-		if err == nil && (len(form) > 0 || !p.Later) {
-			err = state.WriteSection(w, p.Name, func(w io.Writer) error { _, err := w.Write(form); return err })
-		}
-		if err != nil {
+		if err := p.Save(w); err != nil {
 			return fmt.Errorf("engine: snapshot section %s: %w", p.Name, err)
 		}
 	}

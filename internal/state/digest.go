@@ -3,7 +3,9 @@ package state
 import (
 	"context"
 	"fmt"
+	"hash"
 	"hash/fnv"
+	"io"
 	"maps"
 	"slices"
 
@@ -57,16 +59,18 @@ func (p *PendingDigest) Wait(ctx context.Context) (Digest, error) {
 	d := p.Digest
 	registry := fnv.New64a()
 	for _, part := range p.CapturedParts {
-		form, err := part.Encode(nil)
+		var sum hash.Hash64
+		err := part.encodeTo(func() io.Writer {
+			if sum = fnv.New64a(); part.Name == Monitoring {
+				return sum
+			}
+			return io.MultiWriter(sum, registry)
+		})
 		if err != nil {
 			return d, err
 		}
-		if part.Later && len(form) == 0 {
-			continue
-		}
-		d.Parts[part.Name] = Fingerprint(form)
-		if part.Name != Monitoring {
-			_, _ = registry.Write(form)
+		if sum != nil {
+			d.Parts[part.Name] = fmt.Sprintf("%016x", sum.Sum64())
 		}
 	}
 	d.Registry, d.Monitoring = fmt.Sprintf("%016x", registry.Sum64()), d.Parts[Monitoring]

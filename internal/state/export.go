@@ -130,11 +130,7 @@ func (x *export) flush() error {
 // sections adds the sections with the one tenant that the state and the history have.
 func (x *export) sections(src *snapshot.Source, s *State, past *history.Store) error {
 	for _, p := range s.Capture() {
-		form, err := p.Encode(nil)
-		if err == nil {
-			_, err = x.section(p.Name).Write(form)
-		}
-		if err != nil {
+		if err := p.Encode(x.section(p.Name)); err != nil {
 			return err
 		}
 	}

@@ -5,7 +5,10 @@
 package state
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
+	"io"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -20,6 +23,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/part/lake"
 	"github.com/praetor-engine/praetor/internal/part/loss"
 	"github.com/praetor-engine/praetor/internal/part/webhook"
+	"github.com/praetor-engine/praetor/snapshot"
 )
 
 // State is made of parts.
@@ -83,28 +87,33 @@ type section struct {
 	later bool
 }
 
-// encoder appends the encoded state.
-type encoder func(b []byte) ([]byte, error)
-
-// appends makes an encoder of one that cannot fail.
-func appends(f func(b []byte) []byte) encoder {
-	return func(b []byte) ([]byte, error) { return f(b), nil }
-}
+// encoder writes the encoded state.
+type encoder func(io.Writer) error
 
 // returns makes an encoder of one that gives its bytes.
 func returns(f func() ([]byte, error)) encoder {
-	return func(b []byte) ([]byte, error) {
+	return func(w io.Writer) error {
 		form, err := f()
-		if len(b) == 0 {
-			return form, err // it may be large
+		if err == nil {
+			_, err = w.Write(form)
 		}
-		return append(b, form...), err
+		return err
 	}
+}
+
+// appends makes an encoder of one that appends its bytes.
+func appends(f func(b []byte) []byte) encoder {
+	return returns(func() ([]byte, error) { return f(nil), nil })
+}
+
+// appendsOrFails is appends for one that can fail.
+func appendsOrFails(f func(b []byte) ([]byte, error)) encoder {
+	return returns(func() ([]byte, error) { return f(nil) })
 }
 
 // constant makes an encoder of what is encoded already.
 func constant(form []byte) encoder {
-	return func(b []byte) ([]byte, error) { return append(b, form...), nil }
+	return returns(func() ([]byte, error) { return form, nil })
 }
 
 // Monitoring is the name of the part whose fingerprint is shown by itself.
@@ -118,13 +127,13 @@ func (s *State) sections() []section {
 	all := []section{
 		{
 			name:    Registry,
-			capture: func() encoder { return returns(s.Catalogue.Capture().Registry) },
+			capture: func() encoder { return s.Catalogue.Capture().Encode },
 			restore: func(form string) (err error) { s.Catalogue, err = catalogue.Restore([]byte(form)); return err },
 		},
 		{
 			name:    "experiments",
-			capture: func() encoder { return s.Catalogue.CaptureExperiments().Append },
-			digest:  func() encoder { return s.Catalogue.CaptureExperiments().AppendDigest },
+			capture: func() encoder { return appendsOrFails(s.Catalogue.CaptureExperiments().Append) },
+			digest:  func() encoder { return appendsOrFails(s.Catalogue.CaptureExperiments().AppendDigest) },
 			restore: func(form string) error { return s.Catalogue.RestoreExperiments(form) },
 		},
 		{
@@ -191,7 +200,7 @@ func (s *State) sections() []section {
 	}
 	return append(all, section{
 		name:    "optimizations",
-		capture: func() encoder { return s.Optimizations.Capture().Append },
+		capture: func() encoder { return appendsOrFails(s.Optimizations.Capture().Append) },
 		restore: func(form string) (err error) { s.Optimizations, err = optimization.ReadRegistry(form); return err },
 		drop:    func(t *catalogue.Tenant) { s.Optimizations.DropTenant(t.ID) },
 		adopt:   func(from *State, _, is *catalogue.Tenant) { s.Optimizations.Adopt(from.Optimizations, is.ID) },
@@ -206,9 +215,44 @@ func (s *State) sections() []section {
 // Captured is a part as of one log index.
 type Captured struct {
 	Name   string
-	Encode func(b []byte) ([]byte, error) // appends it; equal states give equal bytes
+	Encode func(io.Writer) error // equal states give equal bytes
 	// Later: builds of level 2 do not have the part. An empty one is left out.
 	Later bool
+}
+
+// encodeTo encodes the part to what open returns. It does not call open for a part that is left out.
+func (p Captured) encodeTo(open func() io.Writer) error {
+	w := &lazyWriter{open: open}
+	if !p.Later {
+		w.to = open()
+	}
+	return p.Encode(w)
+}
+
+// lazyWriter opens its writer at the first byte.
+type lazyWriter struct {
+	open func() io.Writer
+	to   io.Writer
+}
+
+func (w *lazyWriter) Write(b []byte) (int, error) {
+	if len(b) == 0 {
+		return 0, nil
+	}
+	if w.to == nil {
+		w.to = w.open()
+	}
+	return w.to.Write(b)
+}
+
+// Save writes the part as a section of a snapshot.
+func (p Captured) Save(w *snapshot.Writer) error {
+	var section io.WriteCloser
+	err := p.encodeTo(func() io.Writer { section = w.Section(p.Name); return section })
+	if section == nil {
+		return err
+	}
+	return cmp.Or(err, section.Close())
 }
 
 // Capture takes the parts by reference.
@@ -223,7 +267,9 @@ func (s *State) Capture() (all []Captured) {
 func (s *State) Encoded(name string) ([]byte, error) {
 	for _, p := range s.sections() {
 		if p.name == name {
-			return p.capture()(nil)
+			var form bytes.Buffer
+			err := p.capture()(&form)
+			return form.Bytes(), err
 		}
 	}
 	return nil, nil

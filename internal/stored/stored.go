@@ -20,6 +20,7 @@ import (
 	"encoding"
 	"encoding/json"
 	"fmt"
+	"io"
 	"reflect"
 	"slices"
 	"strconv"
@@ -41,6 +42,16 @@ func Encode(v any) (form []byte, level uint8, err error) {
 	var e encoder
 	err = e.value(reflect.ValueOf(v))
 	return e.form, e.level, err
+}
+
+// Write writes the stored form of a value in pieces, so that long lists take little memory.
+func Write(w io.Writer, v any) error {
+	e := encoder{to: w}
+	if err := e.value(reflect.ValueOf(v)); err != nil {
+		return err
+	}
+	_, err := w.Write(e.form)
+	return err
 }
 
 // Member is a field of a struct.
@@ -166,16 +177,25 @@ func fieldsOf(t reflect.Type) []field {
 type encoder struct {
 	form  []byte
 	level uint8
+	to    io.Writer // takes the form in pieces; nil: it stays whole
 }
 
 func (e *encoder) text(s string) { e.form = append(e.form, s...) }
 
-// reserve doubles the memory of a form that is nearly full. append adds a quarter, and so
-// leaves four times the size of a large form as garbage.
-func (e *encoder) reserve() {
-	if n := len(e.form); n > cap(e.form)-cap(e.form)/16 {
+// pieceBytes is from how many bytes on a piece is written.
+const pieceBytes = 64 << 10
+
+// makeRoom writes a piece, or doubles the memory of a form that is nearly full. append adds
+// a quarter, and so leaves four times the size of a large form as garbage.
+func (e *encoder) makeRoom() (err error) {
+	switch n := len(e.form); {
+	case e.to != nil && n >= pieceBytes:
+		_, err = e.to.Write(e.form)
+		e.form = e.form[:0]
+	case n > cap(e.form)-cap(e.form)/16:
 		e.form = slices.Grow(e.form, n)
 	}
+	return err
 }
 
 // verbatim reports whether encoding/json surely leaves a text as it is: printable ASCII without
@@ -215,7 +235,9 @@ func (e *encoder) value(v reflect.Value) error {
 		if i > 0 {
 			e.text(",")
 		}
-		e.reserve()
+		if err := e.makeRoom(); err != nil {
+			return err
+		}
 		if err := e.value(v.Index(i)); err != nil {
 			return err
 		}

@@ -126,7 +126,7 @@ func (n *Node) compareClocks(ctx context.Context) {
 		return
 	}
 	n.clock.agreed.Store(at)
-	if voters == 1 && pace != 0 {
+	if voters == 1 && pace != 0 && logtime.Apart(own, pace) { // the next entry makes up for less, as after a short stop
 		at = pace
 	}
 	n.clock.skew.Store(own - at)

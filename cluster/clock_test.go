@@ -213,3 +213,22 @@ func TestLogAheadOfCorrectedClocks(t *testing.T) {
 		}
 	}
 }
+
+// The time of the log stands still while a node alone is stopped. That is no fault of its clock.
+func TestNoSkewAfterAShortStop(t *testing.T) {
+	t.Parallel()
+	var clock testClock
+	cfg := testConfig(t)
+	cfg.Clock = clock.now
+	n := open(t, cfg, &steadyMachine{})
+	ready(t, n)
+	propose(t, n, "before")
+	shut(t, n)
+	clock.set(30 * time.Second)
+	n = open(t, cfg, &steadyMachine{})
+	ready(t, n)
+	n.compareClocks(t.Context())
+	if got := n.Status().ClockSkew; got != 0 {
+		t.Errorf("got a skew of %v, want none", got)
+	}
+}

@@ -53,7 +53,7 @@ var may = map[string][]string{
 	"internal/decisionlog": {"internal/erasure", "internal/parquetcheck", "internal/durable", "internal/decision", "internal/jsontext"},
 	"internal/historyfile": {},
 	// The files of the lake.
-	"internal/lakefile": {"internal/parquetcheck", "internal/decision", "internal/decisionlog", "internal/jsontext", "internal/objectstore"},
+	"internal/lakefile": {"internal/parquetcheck", "internal/decision", "internal/decisionlog", "internal/erasure", "internal/jsontext", "internal/objectstore"},
 	// The rows of a training, made from the lake where they are needed.
 	"internal/lakerows": {"internal/decision", "internal/lakefile", "internal/learn", "internal/learn/boosted", "internal/mlclient", "internal/objectstore"},
 	// Estimates of other policies from logged decisions.

@@ -293,9 +293,8 @@ func (f *files) dropNow(d dropping) {
 	_ = os.Remove(dir) // goes when it is empty
 }
 
-// close completes every file.
-func (f *files) close() {
-	f.turn(time.Now(), f.dropped())
+// completeAll completes every file.
+func (f *files) completeAll() {
 	for key, g := range f.growing {
 		f.finish(key, g)
 	}

@@ -93,10 +93,11 @@ type Log struct {
 	closed  bool
 	dropped uint64
 
-	urgent chan struct{} // the queue is half full
-	stop   chan struct{}
-	done   chan struct{}
-	files  *files
+	urgent   chan struct{}      // the queue is half full
+	complete chan chan struct{} // see Complete
+	stop     chan struct{}
+	done     chan struct{}
+	files    *files
 
 	// Of the apply goroutine.
 	opened  time.Time
@@ -109,7 +110,7 @@ func Open(options Options) (*Log, error) {
 	if err := options.Validate(); err != nil {
 		return nil, err
 	}
-	l := &Log{options: options, opened: time.Now(), urgent: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{})}
+	l := &Log{options: options, opened: time.Now(), urgent: make(chan struct{}, 1), complete: make(chan chan struct{}), stop: make(chan struct{}), done: make(chan struct{})}
 	l.files = newFiles(&l.options)
 	if err := l.files.recover(); err != nil {
 		return nil, fmt.Errorf("decisionlog: %w", err)
@@ -157,7 +158,9 @@ func (l *Log) run() {
 	defer tick.Stop()
 	var spare []byte
 	for open := true; open; {
+		var completed chan struct{}
 		select {
+		case completed = <-l.complete:
 		case <-tick.C:
 		case <-l.urgent:
 		case <-l.stop:
@@ -171,8 +174,13 @@ func (l *Log) run() {
 		l.write(full)
 		l.files.turn(time.Now(), deleted)
 		spare = full
+		if completed != nil {
+			l.files.completeAll()
+			close(completed)
+		}
 	}
-	l.files.close()
+	l.files.turn(time.Now(), l.files.dropped())
+	l.files.completeAll()
 }
 
 // write writes what was queued, the records of one file together where they stand
@@ -189,6 +197,16 @@ func (l *Log) write(queue []byte) {
 		queue = queue[record+size:]
 	}
 	l.files.flush()
+}
+
+// Complete writes what is queued and completes the files. Later records begin new ones.
+func (l *Log) Complete() {
+	completed := make(chan struct{})
+	select {
+	case l.complete <- completed:
+		<-completed
+	case <-l.done:
+	}
 }
 
 // Close writes what is queued and completes the files.

@@ -141,6 +141,7 @@ func (e *Engine) Close(ctx context.Context) error {
 	e.stop()
 	e.Background.Wait() // it may start trainings
 	e.replicateLast(ctx)
+	e.Lakes.ShipLast(ctx)
 	e.Jobs.Close()
 	e.outbound.Close()
 	return errors.Join(e.Node.Close(ctx), e.local.close())

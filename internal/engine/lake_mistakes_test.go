@@ -1,12 +1,15 @@
 package engine
 
 import (
+	"errors"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/parquet-go/parquet-go"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -161,9 +164,7 @@ func TestLakeFailsWhileDecisionsCannotBeWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := fresh(t, into(dir), func(c *Config) { c.Decisions.FileAge, c.Decisions.Flush = 20*time.Millisecond, time.Millisecond })
-	m := n.model("line", decision.LogisticRegression, "modelState", `{"bias":0,"weights":{"x":1}}`)
-	n.log(catalogue.DecisionLogOf{ModelID: m.ID}, true, 100)
-	n.rankLogged(m.ID, "dec_1", "ann", number("x", 1), []scoring.Offer{{ID: "a"}, {ID: "b"}})
+	n.logRankings("ann")
 	until(t, n.ctx, func() bool { return n.Stats().Lake.Failures > 1 })
 	if !n.Stats().Lake.Failing {
 		t.Error("got no sign of the failure")
@@ -172,4 +173,129 @@ func TestLakeFailsWhileDecisionsCannotBeWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, n.ctx, func() bool { return !n.Stats().Lake.Failing })
+}
+
+// A file that cannot be read holds up nothing but its own rows, and the node says so.
+func TestLakeForgetsNextToADamagedFile(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := fresh(t, into(dir))
+	other, _, err := n.Access.CreateSandbox(n.ctx, n.w())
+	if err != nil {
+		t.Fatal(err)
+	}
+	tenants := []string{n.tenant, other.TenantID}
+	for _, n.tenant = range tenants {
+		n.record(mixed(70)...)
+		n.wantLake(dir)
+	}
+	n.twoWritings()
+	damaged := filepath.Join(dir, "interactions", "tenant="+tenants[0], "day=2001-01-01", "0000000000000000.parquet")
+	if err := errors.Join(os.Mkdir(filepath.Dir(damaged), 0o700), os.WriteFile(damaged, []byte("PAR1"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for _, n.tenant = range tenants {
+		must1(n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"))
+	}
+	n.wantLake(dir)
+	until(t, n.ctx, func() bool { return len(n.lake().Removals) == 1 })
+	n.twoWritings()
+	if !n.Stats().Lake.Failing {
+		t.Error("got no sign of the failure")
+	}
+
+	n.stop()
+	if err := os.Remove(damaged); err != nil {
+		t.Fatal(err)
+	}
+	if _, all := inLake(t, dir, tenants[0]); slices.ContainsFunc(all, func(o decision.Outcome) bool { return o.CustomerID == "c3" }) {
+		t.Error("the tenant's other files still have the customer")
+	}
+	if err := os.WriteFile(damaged, []byte("PAR1"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n = start(t, n.dir, n.options...)
+	until(t, n.ctx, func() bool { return n.Stats().Lake.Failing })
+	if err := os.Remove(damaged); err != nil {
+		t.Fatal(err)
+	}
+	until(t, n.ctx, func() bool { return len(n.lake().Removals) == 0 && !n.Stats().Lake.Failing })
+}
+
+// logRankings logs a ranking for each customer.
+func (n *node) logRankings(customers ...string) {
+	m := n.model("line", decision.LogisticRegression, "modelState", `{"bias":0,"weights":{"x":1}}`)
+	n.log(catalogue.DecisionLogOf{ModelID: m.ID}, true, 100)
+	for _, customer := range customers {
+		n.rankLogged(m.ID, "dec_"+customer, customer, number("x", 1), []scoring.Offer{{ID: "a"}, {ID: "b"}})
+	}
+}
+
+// rankedInLake returns the customers of the lake's decisions.
+func rankedInLake(t testing.TB, dir string) (customers []string) {
+	t.Helper()
+	names, _ := filepath.Glob(filepath.Join(dir, "decisions", "*", "*", "*.parquet")) // the pattern is valid
+	for _, name := range names {
+		rows, err := parquet.ReadFile[lakefile.Decision](name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, d := range rows {
+			customers = append(customers, d.CustomerID)
+		}
+	}
+	return customers
+}
+
+// The node may never start again.
+func TestANodeWritesItsDecisionsIntoTheLakeWhenItStops(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := fresh(t, into(dir))
+	n.twoWritings()
+	n.logRankings("ann")
+	n.stop()
+	if got := rankedInLake(t, dir); len(got) != 1 {
+		t.Errorf("the lake has the decisions of %v, want ann's", got)
+	}
+}
+
+// An older copy of the lake gets the rows that it lacks, and loses those that were removed since.
+func TestAnOlderCopyOfTheLake(t *testing.T) {
+	t.Parallel()
+	dir, older := t.TempDir(), t.TempDir()
+	n := fresh(t, into(dir))
+	n.logRankings("c3", "c4")
+	imported := outcome("click", "bob", "o1")
+	imported.ImportID = "wrong"
+	n.record(append(mixed(70), imported)...)
+	n.twoWritings()
+	n.stop()
+	if err := os.CopyFS(older, os.DirFS(dir)); err != nil {
+		t.Fatal(err)
+	}
+
+	n = start(t, n.dir, into(dir))
+	must1(n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"))
+	if _, _, err := n.Outcomes.UndoImport(n.ctx, n.w(), "wrong"); err != nil {
+		t.Fatal(err)
+	}
+	n.record(mixed(100)...) // the customer comes back
+	n.twoWritings()
+	until(t, n.ctx, func() bool { return len(n.lake().Removals) == 0 })
+	n.stop()
+
+	n = start(t, n.dir)
+	l, w := n.writer(older)
+	all := lakes.Period{To: decision.DateOf(now()) + 1}
+	_, err := l.Outcomes(n.ctx, n.tenant, all)
+	w.Look(n.ctx, time.Now())
+	if got, _ := inLake(t, older, n.tenant); !slices.Equal(got, n.history()) {
+		t.Errorf("the lake has %d interactions, want the history's %d", len(got), len(n.history()))
+	}
+	if got := rankedInLake(t, older); !slices.Equal(got, []string{"c4"}) {
+		t.Errorf("the lake has the decisions of %v, want that of c4", got)
+	}
+	wantError(t, "Outcomes() before a writing", err, decision.KindUnprocessable, "")
+	must1(l.Outcomes(n.ctx, n.tenant, all))
 }

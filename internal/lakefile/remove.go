@@ -8,6 +8,7 @@ import (
 	"github.com/parquet-go/parquet-go"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/erasure"
 	"github.com/praetor-engine/praetor/internal/objectstore"
 )
 
@@ -60,16 +61,49 @@ func (r *Removal) Apply(ctx context.Context, store objectstore.Store, f *File) (
 	if may, err := r.mayConcern(ctx, store, f); err != nil || !may {
 		return 0, err
 	}
+	return removeRows(ctx, store, f, r.Takes, func(customerID string, at decision.Time) bool {
+		b, ok := r.Customers[customerID]
+		return ok && (at < b.At || r.Now != 0 && at > r.Now)
+	})
+}
+
+// removeRows writes a file of either table again without some rows.
+func removeRows(ctx context.Context, store objectstore.Store, f *File,
+	interaction func(customerID, importID string, index uint64) bool, decided func(customerID string, at decision.Time) bool,
+) (removed int, err error) {
 	if f.Table == decisions {
-		return rewrite(ctx, store, f, func(d *Decision) bool {
-			b, ok := r.Customers[d.CustomerID]
-			return ok && (decision.Time(d.Timestamp) < b.At || r.Now != 0 && decision.Time(d.Timestamp) > r.Now)
-		}, "customerId")
+		return rewrite(ctx, store, f, func(d *Decision) bool { return decided(d.CustomerID, decision.Time(d.Timestamp)) }, "customerId")
 	}
 	return rewrite(ctx, store, f, func(i *Interaction) bool {
 		id, _ := decision.ParseInteractionID(i.InteractionID)
-		return r.Takes(i.CustomerID, i.ImportID, id.Index)
+		return interaction(i.CustomerID, i.ImportID, id.Index)
 	}, "customerId", "importId")
+}
+
+// EraseAgain repeats the erasures of a tenant's customers and imports. It reads all of the tenant's
+// files: their filters need ids, and erasures have only hashes.
+func EraseAgain(ctx context.Context, store objectstore.Store, tenant string, erased []erasure.Erasure) error {
+	latest := map[erasure.Subject]erasure.Erasure{}
+	for _, e := range erased {
+		switch {
+		case e.TenantID != tenant:
+		case e.Kind == erasure.Tenant:
+			clear(latest) // these were of a former tenant with this id
+		default:
+			latest[e.Subject] = e
+		}
+	}
+	if len(latest) == 0 {
+		return nil
+	}
+	of := func(kind erasure.Kind, id string) erasure.Erasure { return latest[erasure.Of(kind, tenant, id)] }
+	all, err := (&Removal{}).Files(ctx, store, tenant)
+	for i := 0; err == nil && i < len(all); i++ {
+		_, err = removeRows(ctx, store, &all[i], func(customerID, importID string, index uint64) bool {
+			return index < max(of(erasure.Customer, customerID).Index, of(erasure.Import, importID).Index)
+		}, func(customerID string, at decision.Time) bool { return at < of(erasure.Customer, customerID).At })
+	}
+	return err
 }
 
 // mayConcern looks at the file's filters.

@@ -73,6 +73,7 @@ type Lakes struct {
 
 	failures, rows atomic.Uint64
 	failing        atomic.Bool  // the last writing of the history failed
+	unremoved      atomic.Bool  // the last attempt of a removal, or of deleting old days, failed
 	unshipped      atomic.Bool  // the last writing of this node's decisions failed
 	dropWaits      atomic.Bool  // fewer days wait for a higher maxDrop
 	found          atomic.Value // the id of the lake that this node has found at the location
@@ -80,14 +81,14 @@ type Lakes struct {
 
 // Stats are a node's figures since its start.
 type Stats struct {
-	Failing  bool   `metric:"lake_failing" help:"1 when this node's last writing into the lake failed: of its decisions, or as the leader of the history."`
+	Failing  bool   `metric:"lake_failing" help:"1 when this node's last writing into the lake failed: of its decisions, or as the leader of the history or of a removal."`
 	Failures uint64 `metric:"lake_failures_total" help:"Writings into the lake that failed."`
 	Rows     uint64 `metric:"lake_rows_total" help:"Interactions and decisions that this node wrote into the lake; those of files that were written again too."`
 }
 
 // Stats returns them.
 func (l *Lakes) Stats() Stats {
-	return Stats{Failing: l.failing.Load() && l.Leads() || l.unshipped.Load() && l.state().ID != "", Failures: l.failures.Load(), Rows: l.rows.Load()}
+	return Stats{Failing: (l.failing.Load() || l.unremoved.Load()) && l.Leads() || l.unshipped.Load() && l.state().ID != "", Failures: l.failures.Load(), Rows: l.rows.Load()}
 }
 
 // DropWaits reports whether this node leads, and its Days wait since they would drop too much.
@@ -126,6 +127,8 @@ type marker struct {
 	// Removed is the sequence of the newest removal that was begun, RemovedAt its time if that is known.
 	Removed   uint64        `json:"removed,omitempty"`
 	RemovedAt decision.Time `json:"removedAt,omitzero"`
+	// Revision is at least the cluster's, unless this is an older copy of the lake.
+	Revision uint64 `json:"revision,omitempty"`
 }
 
 const format = 1
@@ -212,6 +215,22 @@ func (l *Lakes) ShipDecisions(ctx context.Context) {
 	if !errors.Is(err, errUnmarked) {
 		l.unshipped.Store(err != nil && !errors.Is(err, errMoving))
 		l.note(ctx, err, "decisions cannot be written into the lake; trying again")
+	}
+}
+
+// lastShipping is how long a node that stops writes its decisions.
+const lastShipping = 5 * time.Second
+
+// ShipLast writes all decisions of a node that stops: it may never start again.
+func (l *Lakes) ShipLast(ctx context.Context) {
+	if l.store == nil || l.Stale() {
+		return
+	}
+	l.decisions.Complete()
+	ctx, cancel := context.WithTimeout(ctx, lastShipping)
+	defer cancel()
+	if l.ShipDecisions(ctx); ctx.Err() != nil {
+		l.Log.Warn().Msg("the lake may lack the last decisions of this node: they are written after its next start")
 	}
 }
 

@@ -1,7 +1,10 @@
 package lakes
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -16,52 +19,85 @@ type sweep struct {
 	through uint64 // sequence of the last removal in it
 	what    lakefile.Removal
 	files   []lakefile.File
+	err     error // the first failure; the other files still lose their rows
 }
 
 // remove goes on with the present sweep, or begins the next one, until a writing is due.
 func (w *Writer) remove(ctx context.Context, now time.Time) error {
 	if w.sweep == nil {
-		if again, err := w.begin(ctx, now); !again || err != nil {
-			return err
-		}
+		w.sweep = w.begin(ctx, now)
 	}
-	for {
-		if len(w.sweep.files) == 0 {
-			done := lake.Removed{TenantID: w.sweep.tenant, Through: w.sweep.through}
-			if err := w.move(ctx, lake.Move{Removed: []lake.Removed{done}}); err != nil {
-				return err
-			}
-			w.sweep = nil
-			return nil
-		}
-		f := &w.sweep.files[0]
-		removed, err := w.sweep.what.Apply(ctx, w.store, f)
-		if err != nil {
+	s := w.sweep
+	if s == nil {
+		w.idle(ctx, now)
+		return nil
+	}
+	for len(s.files) > 0 {
+		f := &s.files[0]
+		removed, err := s.what.Apply(ctx, w.store, f)
+		if ended(ctx, err) {
 			return err
 		}
-		if removed > 0 {
+		if s.err = cmp.Or(s.err, err); err == nil && removed > 0 {
 			w.Log.Info().Str("file", f.Name).Int("rows", removed).Msg("rows were removed from the lake")
 		}
-		if w.sweep.files = w.sweep.files[1:]; !time.Now().Before(w.due) {
+		if s.files = s.files[1:]; !time.Now().Before(w.due) {
 			return nil
+		}
+	}
+	w.sweep = nil
+	if w.noteResult(ctx, s.tenant, s.err, now); s.err != nil {
+		return nil
+	}
+	return w.move(ctx, lake.Move{Removed: []lake.Removed{{TenantID: s.tenant, Through: s.through}}})
+}
+
+// ended reports whether an error comes from the end of the term.
+func ended(ctx context.Context, err error) bool {
+	return err != nil && ctx.Err() != nil || errors.Is(err, errNotLeading)
+}
+
+// oldDays stands for the deletion of old days, in the place of a tenant.
+const oldDays = ""
+
+// noteResult notes how a tenant's sweep ended. After a failure all others come first.
+func (w *Writer) noteResult(ctx context.Context, tenant string, err error, now time.Time) {
+	if err == nil {
+		delete(w.failed, tenant)
+	} else if !ended(ctx, err) {
+		w.failed[tenant], w.retry = true, now.Add(w.config.Every)
+		w.note(ctx, err, "erased or old rows cannot be removed from the lake; trying again: make the file writable, or replace or delete it if it is damaged")
+	}
+	w.unremoved.Store(len(w.failed) > 0)
+}
+
+// idle does what waits while sweeps are due: old days, and new attempts.
+func (w *Writer) idle(ctx context.Context, now time.Time) {
+	if !w.failed[oldDays] {
+		w.noteResult(ctx, oldDays, w.expire(ctx), now)
+	}
+	if !now.Before(w.retry) {
+		for tenant := range w.failed {
+			w.failed[tenant] = false
 		}
 	}
 }
 
-// begin begins the sweep that is due, or reports that none is. What was asked for just now is
+// begin begins the sweep that is due; nil: none is. What was asked for just now is
 // not in it: a node may be writing decisions from before.
-func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err error) {
+func (w *Writer) begin(ctx context.Context, now time.Time) *sweep {
 	all := w.state().Removals
 	gap := w.config.RemoveAfter / 6
 	if now.Sub(w.ages.since) >= gap {
 		w.ages = ages{old: w.ages.seen, seen: w.state().Sequence, since: now}
 	}
-	if len(all) == 0 || !w.ages.waited(&all[0], now, w.config.RemoveAfter) {
-		return false, w.expire(ctx)
+	first := slices.IndexFunc(all, func(r lake.Removal) bool { return !w.failed[r.TenantID] })
+	if first < 0 || !w.ages.waited(&all[first], now, w.config.RemoveAfter) {
+		return nil
 	}
-	s := &sweep{tenant: all[0].TenantID, what: lakefile.Removal{Now: decision.TimeOf(now)}}
-	if err := w.noteRemovals(ctx, &all[len(all)-1]); err != nil {
-		return false, err
+	s := &sweep{tenant: all[first].TenantID, what: lakefile.Removal{Now: decision.TimeOf(now)}}
+	if s.err = w.noteRemovals(ctx, &all[len(all)-1]); s.err != nil {
+		return s
 	}
 	for _, r := range all {
 		if r.TenantID != s.tenant {
@@ -72,16 +108,13 @@ func (w *Writer) begin(ctx context.Context, now time.Time) (again bool, err erro
 		}
 		s.through = r.Sequence
 		if r.CustomerID == "" && r.ImportID == "" {
-			w.sweep = s // without files: they are all gone
-			return true, lakefile.RemoveTenant(ctx, w.store, s.tenant)
+			s.err = lakefile.RemoveTenant(ctx, w.store, s.tenant)
+			return s
 		}
 		s.what.Add(r.CustomerID, r.ImportID, lakefile.Before{Index: r.Before, At: r.At})
 	}
-	s.files, err = s.what.Files(ctx, w.store, s.tenant)
-	if err == nil {
-		w.sweep = s
-	}
-	return true, err
+	s.files, s.err = s.what.Files(ctx, w.store, s.tenant)
+	return s
 }
 
 // ages gives the age of removals with a date in the future, from a clock that was ahead. It goes by
@@ -114,9 +147,10 @@ func (w *Writer) expire(ctx context.Context) error {
 	if days > 0 {
 		before := today - decision.Date(days)
 		for _, t := range sorted(w.Machine.Directory.Tenants()) {
-			if err := lakefile.Expire(ctx, w.store, t.ID, before); err != nil {
-				return err
-			}
+			err = cmp.Or(err, lakefile.Expire(ctx, w.store, t.ID, before))
+		}
+		if err != nil {
+			return err
 		}
 		w.Log.Info().Stringer("before", before).Msg("the old days of the lake are deleted")
 	}

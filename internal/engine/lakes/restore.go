@@ -2,6 +2,7 @@ package lakes
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 
@@ -21,6 +22,35 @@ func (m *marker) aheadOf(s *lake.State) bool {
 	return m.Removed > s.Sequence || m.RemovedAt != 0 && slices.ContainsFunc(s.Removals, func(r lake.Removal) bool {
 		return r.Sequence == m.Removed && r.At != m.RemovedAt
 	})
+}
+
+// behind reports whether the marker is that of an older copy of the lake.
+func (m *marker) behind(s *lake.State) bool { return m.Revision < s.Revision }
+
+// revise gives the lake its next revision.
+func (w *Writer) revise(ctx context.Context, m *marker) (uint64, error) {
+	if m.behind(w.state()) {
+		return 0, errors.New("--lake was replaced by an older copy")
+	}
+	m.Revision++
+	return m.Revision, w.writeMarker(ctx, m)
+}
+
+// repair brings an older copy of the lake up to date, as far as the cluster can.
+func (w *Writer) repair(ctx context.Context, m *marker) error {
+	w.Log.Warn().Str("lake", w.config.Location).Msg("--lake is an older copy of the lake: erasures are repeated, and missing interactions are written from the history; " +
+		"newer decisions are missing, and files of tenants that were deleted since are yours to delete")
+	clear(w.tenants)
+	w.Machine.RLock()
+	erased := w.Machine.Erasures.After(0)
+	w.Machine.RUnlock()
+	for _, t := range sorted(w.Machine.Directory.Tenants()) {
+		if err := lakefile.EraseAgain(ctx, w.store, t.ID, erased); err != nil {
+			return err
+		}
+	}
+	m.Revision = w.state().Revision
+	return w.refill(ctx, m)
 }
 
 // noteRemovals notes in the marker that files are about to lose rows.

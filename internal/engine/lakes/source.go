@@ -27,11 +27,12 @@ func (l *Lakes) Outcomes(ctx context.Context, tenant string, p Period) (*Outcome
 	if l.store == nil {
 		return nil, decision.Errorf(decision.KindUnprocessable, "this node has no lake; start it with --lake")
 	}
+	before := l.state() // the leader changes the marker first
 	m, err := l.check(ctx)
 	if err != nil {
 		return nil, l.unreadable(err)
 	}
-	if l.restored(m) {
+	if l.restored(m) || m.behind(before) {
 		return nil, decision.Errorf(decision.KindUnprocessable, "the lake was not compared with the history since the restore, and may lack rows; train on the history, or later")
 	}
 	if l.state().Leaving(tenant) {

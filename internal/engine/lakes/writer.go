@@ -31,6 +31,9 @@ type Writer struct {
 	tenants map[uint32]*progress
 	sweep   *sweep
 	ages    ages
+	// failed has the tenants whose last sweep failed, and oldDays; true: it waits until retry.
+	failed  map[string]bool
+	retry   time.Time
 	expired decision.Date // when old files were last looked for
 	dates   calendar
 }
@@ -44,9 +47,10 @@ type progress struct {
 // NewWriter returns a writer for a term that begins.
 func NewWriter(l *Lakes) *Writer {
 	l.failing.Store(false)
+	l.unremoved.Store(false)
 	l.dropWaits.Store(false)
 	return &Writer{
-		Lakes: l, store: leading{l.store, l.Core}, began: time.Now(), tenants: map[uint32]*progress{},
+		Lakes: l, store: leading{l.store, l.Core}, began: time.Now(), tenants: map[uint32]*progress{}, failed: map[string]bool{},
 		ages: ages{seen: l.state().Sequence}, // these are old when Succession is over
 	}
 }
@@ -127,8 +131,14 @@ func do(ctx context.Context, on *core.Core, kind command.Kind, c any) error {
 // move records what was done to the files, if the location still has the lake. An empty mount
 // point takes any file, and has nothing to remove.
 func (w *Writer) move(ctx context.Context, m lake.Move) error {
-	if _, err := w.check(ctx); err != nil {
+	mark, err := w.check(ctx)
+	if err != nil {
 		return err
+	}
+	if len(m.Completed)+len(m.Removed) > 0 && w.Level() >= lake.LevelRevision {
+		if m.Revision, err = w.revise(ctx, mark); err != nil {
+			return err
+		}
 	}
 	m.ID = w.state().ID
 	return do(ctx, w.Core, lake.KindMove, m)
@@ -152,6 +162,9 @@ func (w *Writer) identify(ctx context.Context) (*marker, error) {
 // write writes what was recorded since the last time.
 func (w *Writer) write(ctx context.Context, now time.Time) error {
 	m, err := w.identify(ctx)
+	if err == nil && m.behind(w.state()) {
+		err = w.repair(ctx, m)
+	}
 	if err == nil && (m.Cluster == "" || w.restored(m)) { // an older build did not note restores
 		err = w.refill(ctx, m)
 	}

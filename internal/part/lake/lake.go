@@ -45,6 +45,9 @@ type State struct {
 	// Removals are in the order of Sequence.
 	Removals []Removal `json:"removals"`
 	Sequence uint64    `json:"sequence"` // of the newest removal
+	// Revision rises when files are complete or removals are done. The lake's own file has it first,
+	// so an older copy of the lake has a lower one.
+	Revision uint64 `json:"revision,omitempty"`
 }
 
 // Position says which of a tenant's files are complete.
@@ -85,6 +88,7 @@ type Move struct {
 	Written   decision.Time `json:"written"`
 	Completed []Completed   `json:"completed,omitempty"`
 	Removed   []Removed     `json:"removed,omitempty"`
+	Revision  uint64        `json:"revision,omitempty" since:"18"`
 }
 
 // Completed moves a tenant's position. One that is elsewhere by now stays.
@@ -149,6 +153,9 @@ func (l *Lake) close(_ *part.Entry, c Close) (part.Nothing, error) {
 // ahead hid all lag until its date.
 const LevelWritten = 18
 
+// LevelRevision is the level of the log from which the lake has revisions.
+const LevelRevision = 18
+
 func (l *Lake) move(e *part.Entry, c Move) (part.Nothing, error) {
 	if l.state.ID != c.ID {
 		return part.Nothing{}, decision.Errorf(decision.KindConflict, "the cluster has another lake by now")
@@ -156,6 +163,7 @@ func (l *Lake) move(e *part.Entry, c Move) (part.Nothing, error) {
 	if c.Written > l.state.Written || c.Written != 0 && e.Level >= LevelWritten {
 		l.state.Written = c.Written
 	}
+	l.state.Revision = max(l.state.Revision, c.Revision)
 	for _, m := range c.Completed {
 		i, found := l.state.find(m.Tenant)
 		if l.state.Position(m.Tenant).Through != m.From {

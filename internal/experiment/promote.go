@@ -79,7 +79,15 @@ func (d *Definition) holds(r *Results, v *VariantResult, s *PromotionInput) (h h
 	if r.SRM.Warning {
 		h = h.and("split", "the customers are not divided as planned; find the cause, then start a new experiment")
 	}
-	return d.aucHolds(verdictHolds(h, r, v), v, s)
+	if h = d.aucHolds(verdictHolds(h, r, v), v, s); len(h) > 0 || v.Value == nil {
+		return h
+	}
+	for other := range d.candidates(r) { // a promotion would end the experiment for it, too
+		if earnsMore(other) && merit(other) > merit(v) {
+			return h.and("other_challenger", "%s earns %.4g for each sample, and this one %.4g; if that one is held back, promote one of them yourself", other.Variant, merit(other), merit(v))
+		}
+	}
+	return h
 }
 
 // verdictHolds adds the first reason why the results do not show a winner. That needs a test that

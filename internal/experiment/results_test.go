@@ -273,3 +273,26 @@ func TestOfSeveralWinnersTheOneThatEarnsMostIsPromoted(t *testing.T) {
 		t.Errorf("got %+v, want rich", got)
 	}
 }
+
+// A discount is accepted more, an upsell earns more. That choice is a person's.
+func TestNoPromotionPastAChallengerThatEarnsMore(t *testing.T) {
+	d := Definition{Status: StatusActive, ChampionModelID: "m0", AutoPromote: true}
+	s := PromotionInput{StartedAt: 1, Now: dayMillis}
+	for price, want := range map[float64]string{50: "", 90: "", 250: "other_challenger"} {
+		sold := func(orders uint64, price float64) Count {
+			sum := float64(orders) * price
+			return Count{Samples: 10_000, Positives: orders, earned: earnings{sum: sum, size: sum, variance: sum * price}}
+		}
+		r := plan(t, "k", 0, 34_00, 33_00, 33_00).Evaluate([]Count{{}, sold(1000, 50), sold(2000, 50), sold(1000, price)})
+		winner, got := d.Promote(&r, s), ""
+		d.Explain(&r, winner, s)
+		for _, v := range r.Variants {
+			if v.ModelID == "m1" && len(v.HeldBack) > 0 {
+				got = v.HeldBack[0].Reason
+			}
+		}
+		if got != want || (winner == nil) != (want != "") {
+			t.Errorf("an upsell of %v: held back by %q, want %q; promoted: %v", price, got, want, winner != nil)
+		}
+	}
+}

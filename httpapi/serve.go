@@ -228,9 +228,18 @@ func (rq *request) overLimit(l *limiter, wait time.Duration) error {
 
 // awaitIndex gives a read what it asked for: X-Min-Index waits until this node
 // has applied the index, ?consistency=strong until it has applied everything
-// that was acknowledged before. It reports whether the request asked for either.
+// that was acknowledged before. It reports whether the request waited for either.
+//
+// A change of a model, an experiment or a setting always waits. Names, a key's families and stored
+// secrets are looked up on this node, and the log does not check them again.
 func (rq *request) awaitIndex(minIndex []byte) (awaited bool, err error) {
 	rt, s := rq.route, rq.server
+	if rt.write && (rt.class == ClassWrite || rt.model) {
+		if err := s.gate.Barrier(rq.ctx); err != nil { // it waits as long as a write
+			return false, unavailable(err, "this node could not catch up; nothing was done, try again")
+		}
+		return true, nil
+	}
 	if rt.write || rt.idle {
 		return false, nil
 	}

@@ -174,7 +174,7 @@ func withinScope(scope *catalogue.KeyScope, old, next *catalogue.Model) bool {
 	if slices.ContainsFunc(is.InteractionInputs, func(name string) bool { return !slices.Contains(was.InteractionInputs, name) }) {
 		return false
 	}
-	return scope.HasFamily(next.Family) && !slices.ContainsFunc(is.Filter.Families, func(family string) bool {
+	return scope.HasFamily(old.Family) && scope.HasFamily(next.Family) && !slices.ContainsFunc(is.Filter.Families, func(family string) bool {
 		return !scope.HasFamily(family) && !slices.Contains(was.Filter.Families, family)
 	})
 }

@@ -87,6 +87,7 @@ func (s *Server) importModel(rq *request) error {
 // importBody reads the body of an import: what exportModel answers, as it is, or a
 // model in one of the formats. Both may have fields of a model besides, which win.
 func (rq *request) importBody() (in registry.Import, err error) {
+	in.MaxBody = rq.server.cfg.MaxBody
 	exported := false
 	all := rq.sharedModelFields(&in.Fields)
 	delete(all, "metrics")

@@ -120,3 +120,23 @@ func TestABatchEndsWhenItsTimeIsOver(t *testing.T) {
 		t.Errorf("got %s, want the fallback for 3 rows", r.body)
 	}
 }
+
+// The size that an import may have is for states. Settings take many times their JSON, on every node.
+func TestTheSettingsOfAnImportAreBounded(t *testing.T) {
+	a := startAPI(t)
+	for _, c := range []struct {
+		items, status int
+		memory        int64
+	}{{1000, 201, 16 << 20}, {1 << 20, 413, 16 << 20}, {3 << 20, 413, 0}} {
+		a.engine.Registry.StateMemory = c.memory
+		filter := `"learningConfig":{"filter":{"offerIds":[` + strings.Repeat(`"",`, c.items) + `""]}}`
+		for _, body := range []string{
+			`{"format":"praetor","formatVersion":1,"model":{"key":"a","name":"a","status":"draft","version":1,"modelType":"scorecard",` + filter + `}}`,
+			`{"format":"lightgbm_json","key":"b","name":"b","model":{"feature_names":["x"],"tree_info":[{"tree_structure":{"leaf_value":1}}]},` + filter + `}`,
+		} {
+			if r := a.testServer.do(post, "/api/v1/algorithm-models/import", a.admin, body); r.status != c.status {
+				t.Errorf("%+v, %.25s: got %d %.200s", c, body, r.status, r.body)
+			}
+		}
+	}
+}

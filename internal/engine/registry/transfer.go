@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 
@@ -132,10 +133,37 @@ type Import struct {
 	// Fields win over what the model brings; of LightGBM's formats they are all
 	// there is besides the trees.
 	Fields catalogue.ModelFields
+	// MaxBody is the size of the largest ordinary request; 0: any.
+	MaxBody int
+}
+
+// checkSettings refuses settings that are far larger than ordinary requests can make them. The
+// size of an import is meant for states.
+func (s *Registry) checkSettings(m *catalogue.Model, maxBody int) error {
+	const (
+		requests = 8  // each setting may have come with its own
+		cost     = 64 // bytes of memory for a byte of JSON, with a margin: a list of "" took 27
+	)
+	most := cmp.Or(requests*maxBody, math.MaxInt)
+	if s.StateMemory > 0 {
+		most = min(most, max(int(s.StateMemory/cost), maxBody))
+	}
+	size := 0
+	for _, setting := range [][]byte{m.Config, m.Predictors, m.LearningConfig, m.OutcomeWeights, m.InteractionFeatures, m.EvolutionConfig} {
+		size += len(setting)
+	}
+	if size > most {
+		return decision.Errorf(decision.KindTooLarge, "config, predictors and the other settings of the model have %d bytes, and this node takes %d; "+
+			"make them smaller, or raise --max-body-bytes", size, most)
+	}
+	return nil
 }
 
 // ImportModel makes a model of what another engine or library exported.
 func (s *Registry) ImportModel(ctx context.Context, w core.Write, in Import) (*catalogue.Model, core.Receipt, error) {
+	if err := s.checkSettings(catalogue.With(&catalogue.Model{}, &in.Fields), in.MaxBody); err != nil {
+		return nil, core.Receipt{}, err
+	}
 	switch in.Format {
 	case FormatPraetor:
 		return s.importExport(ctx, w, in)
@@ -230,6 +258,9 @@ func (s *Registry) importExport(ctx context.Context, w core.Write, in Import) (*
 	}
 	if x.Format != FormatPraetor || x.FormatVersion != exportVersion {
 		return nil, core.Receipt{}, decision.Invalid("model.formatVersion", "must be format %s version %d, got %.40q version %d", FormatPraetor, exportVersion, string(x.Format), x.FormatVersion)
+	}
+	if err := s.checkSettings(catalogue.With(&x.Model, &in.Fields), in.MaxBody); err != nil {
+		return nil, core.Receipt{}, err
 	}
 	c, err := s.imported(&x, in.Fields)
 	if err != nil {

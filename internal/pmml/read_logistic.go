@@ -8,8 +8,8 @@ import (
 
 // The categories that name an outcome, and its absence, in the tables of other tools.
 var (
-	positives = []string{positive, "1", "1.0", "true", "yes", "y"}
-	negatives = []string{negative, "0", "0.0", "false", "no", "n"}
+	positives = []string{positive, "1", "1.0", "true", "yes", "y", "accept"}
+	negatives = []string{negative, "0", "0.0", "false", "no", "n", "dismiss"}
 )
 
 // logisticState is the modelState of a logistic regression.
@@ -63,11 +63,14 @@ func (d *reading) regression(n *node) json.RawMessage {
 		if method == "logit" && s.Bias != 0 {
 			d.refuse(other, "must have the intercept 0 in the table without predictors")
 		}
-		switch target := strings.ToLower(table.attr("targetCategory")); {
-		case slices.Contains(negatives, target):
+		target, opposite := strings.ToLower(table.attr("targetCategory")), strings.ToLower(other.attr("targetCategory"))
+		switch success := slices.Contains(positives, target); {
+		case success && slices.Contains(positives, opposite):
+			d.refuse(table, "targetCategory: got %.40q and %.40q, and both are a success: call the failure negative", target, opposite)
+		case slices.Contains(negatives, target), slices.Contains(positives, opposite):
 			sign = -1
-		case !slices.Contains(positives, target):
-			d.refuse(table, "targetCategory: must be positive, 1, true or yes for what is to be predicted, got %.40q: rename it", target)
+		case !success:
+			d.refuse(table, "targetCategory: got %.40q and %.40q; find the success, and rename it to positive", target, opposite)
 		}
 	}
 	s.Bias = sign * (s.Bias + d.number(table, "intercept", 0))

@@ -71,6 +71,9 @@ func TestReadOfOtherTools(t *testing.T) {
 		{"of the absence", `<RegressionModel functionName="classification" normalizationMethod="logit"><MiningSchema><MiningField name="age"/></MiningSchema>
 			<RegressionTable targetCategory="No" intercept="-2"><NumericPredictor name="age" coefficient="0.1"/></RegressionTable>
 			<RegressionTable targetCategory="Yes" intercept="0"/></RegressionModel>`, 1 / (1 + math.Exp(2))},
+		{"the success alone has a known name", `<RegressionModel functionName="classification" normalizationMethod="logit"><MiningSchema><MiningField name="age"/></MiningSchema>
+			<RegressionTable targetCategory="left" intercept="-2"><NumericPredictor name="age" coefficient="0.1"/></RegressionTable>
+			<RegressionTable targetCategory="accept" intercept="0"/></RegressionModel>`, 1 / (1 + math.Exp(2))},
 		{"points alone", `<Scorecard functionName="regression" initialScore="10"><MiningSchema><MiningField name="age"/></MiningSchema><Characteristics>
 			<Characteristic name="a"><Attribute partialScore="15"><SimplePredicate field="age" operator="greaterThan" value="30"/></Attribute></Characteristic>
 			<Characteristic name="b"><Attribute partialScore="-5"><SimplePredicate field="age" operator="lessThan" value="20"/></Attribute><Attribute partialScore="0"><True/></Attribute></Characteristic>
@@ -100,6 +103,7 @@ func TestReadRefuses(t *testing.T) {
 		"must be a field of the DataDictionary":     regression("", `<NumericPredictor name="income" coefficient="1"/>`),
 		"coefficient: must be a number":             regression("", `<NumericPredictor name="age" coefficient="NaN"/>`),
 		"a missing category adds nothing here":      regression(`<MiningField name="plan" missingValueReplacement="a"/>`, `<CategoricalPredictor name="plan" value="a" coefficient="1"/>`),
+		"both are a success":                        strings.Replace(regression("", ""), `targetCategory="0"`, `targetCategory="accept"`, 1),
 		"rename it":                                 strings.Replace(regression("", `<NumericPredictor name="age" coefficient="1"/>`), `targetCategory="1"`, `targetCategory="churned"`, 1),
 		"must be the probability of one of two":     strings.Replace(regression("", ""), "logit", "cloglog", 1),
 		"nested more than":                          strings.Repeat("<a>", 200),

@@ -349,6 +349,21 @@ state("a challenger that only earns more needs somebody, and a promotion shows i
   await says("", /Last 14 days[^]*Dear earns more/, /Last 14 days[^]*earns 12\.00 against the champion's 3\.00/);
 });
 
+state("no challenger wins next to one that earns more", async ({ api, says, click }) => {
+  const { id } = await experiment(api, { Old: 30, Often: 70, Dear: 30 }, 400, [10, 10, 60]);
+  assert.doesNotMatch(await says(`tests/${id}`, /Dear has earned most/, /Dear: 30\.0\s% accepted, earns 18\.00\. Often: 70\.0\s% accepted, earns 7\.00/), /Make Often the champion|you may stop/);
+  await click("End the test");
+  await says("", /A challenger earns more, and ending does not/);
+});
+
+state("a channel that loses its yeses needs somebody", async ({ page, api, says }) => {
+  for (const [channelId, n, rate, ago] of [["app", 500, 20, 4], ["web", 1000, 20, 4], ["app", 300, 0, 0], ["web", 900, 20, 0]]) {
+    await api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `${channelId}-${ago}-${i}`, offerId: "card", channelId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() })) });
+  }
+  await page.reload();
+  await says("today", /Needs attention\s+The channel app\s+Since yesterday 0\.0\s% of 300 were a yes, before it was 20\.0/);
+});
+
 state("an offer that fell in the last days does not stand out", async ({ page, api, says }) => {
   const answers = (offerId, n, rate, ago) => times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() }));
   for (const of of [["star", 300, 40, 4], ["star", 100, 0, 0], ["gone", 300, 60, 4], ["plain", 1000, 10, 4], ["plain", 1000, 17, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });

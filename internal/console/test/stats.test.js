@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, baseline, change, channelsToAsk, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, baseline, change, channelFalls, channelsToAsk, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -414,4 +414,19 @@ test("where the yeses have no channel, a loss is found only if the mix of channe
 test("days without an answer are reported, but no weekend", () => {
   const quiet = (answers) => quietDays([...answers].map((n) => ({ responses: 10 * n, positives: 0 })));
   assert.deepEqual(["00011111111111", "00111111111111", "00011111001111", "00000000011111", "00000000000000"].map(quiet), [3, 0, 0, 9, 0]);
+});
+
+test("a channel that loses its yeses is named, and no other", (t) => {
+  const runs = 500, random = generator(29);
+  const named = (edit) => {
+    const got = { app: 0, web: 0, mail: 0 };
+    for (let run = 0; run < runs; run++) {
+      const report = tenant(random, (id, ago) => ({ app: [50, 0.18], web: [150, 0.2], mail: [30, 0.02], ...edit(ago) }));
+      for (const { since } of channelFalls(report(7), report(2))) got[since.channelId]++;
+    }
+    t.diagnostic(JSON.stringify(got));
+    return got;
+  };
+  for (const harmless of [() => ({}), (ago) => ago === 1 && { mail: [5000, 0.02] }, (ago) => ago < 2 && { app: [50, 0.12] }]) assert.deepEqual(named(harmless), { app: 0, web: 0, mail: 0 });
+  for (const days of [2, 4]) assert.deepEqual(named((ago) => ago < days && { app: [50, 0] }), { app: runs, web: 0, mail: 0 });
 });

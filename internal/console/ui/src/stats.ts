@@ -391,6 +391,14 @@ export function falls<T extends Offer>(all: Week<T>, last: Week<Offer>): (Fall &
   });
 }
 
+/** The channels whose yeses have stopped in the `last` days. Each offer loses only a part of its yeses by that. New offers are left out. */
+export function channelFalls(all: Week<Offer>, last: Week<Offer>): { since: Channel; before: Count }[] {
+  const { fresh } = withoutNew(all), week = totalOf(all, fresh), lately = totalOf(last, fresh), past = combined([week, earlier(week)], [lately]);
+  return lately.channels!.filter((c) => c.channelId)
+    .map((c) => ({ since: { ...c, designEffect: lately.designEffect }, before: { ...add(within(past, c.channelId)), designEffect: past.designEffect } }))
+    .filter(({ since, before }) => contacts(since) > 0 && halved(since, before, together(lately.channels!.length)));
+}
+
 /** Whether an offer has no answer in the `last` days, while the others had theirs. The share of the week is old then. */
 export function silent(offer: Offer, all: Week<Offer>, last: Week<Offer>): boolean {
   if (last.pagination.hasMore && last.data.at(-1)!.responses) return false; // not all with answers are listed

@@ -157,6 +157,7 @@ function Decide({ experiment: e, verdict, unanswered }: { experiment: any; verdi
         {noChampion ? <p><em>{e.family}</em> has no champion outside this test. After it, requests to the family get an error and no score. An admin should first <a href={`#/models/${winner?.modelId ?? e.championModelId}`}>make a model the champion</a>.</p>
           : <p>From now on everybody gets {family.data ? <span>{family.data.champion.name}, the champion of <em>{e.family}</em></span> : "the champion of the family, if it has one"}.</p>}
         {winner && !noChampion && <p><strong>Ending does not make {winner.name} the champion</strong>, though it is better. An admin can do that, also later.</p>}
+        {verdict?.earner && !noChampion && <p><strong>A challenger earns more, and ending does not make it the champion.</strong> An admin can do that on <a href={`#/models/${verdict.earner.modelId}`}>its page</a>, also later.</p>}
         <p>The results stay; the test cannot go on.</p>
       </Dialog>}
     </div>

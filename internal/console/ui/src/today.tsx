@@ -7,7 +7,7 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { age, alike, baseline, betterIn, change, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count } from "./stats";
+import { age, alike, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, latest, mostResults, openTest, resultsOf, resultsOfOptimization, unused, type Conclusion } from "./verdict";
 
@@ -306,6 +306,7 @@ function Needs() {
   const all = useGet<Offers>(week).data, lately = useGet<Offers>(sinceYesterday), falls = useFalls();
   const needs = [false, true].flatMap((ofNoes) => ofFalls(falls.filter((f) => f.ofNoes === ofNoes)));
   if (!needs.length && all && lately.data) needs.push(...ofTotal(all, lately.data));
+  if (all && lately.data) needs.push(...ofChannels(all, lately.data));
   const paused = all && !slow(all.total) && all.days.slice(0, leastQuietDays).every((d) => !d.responses), fortnight = useGets<Offers>(paused ? ["v1/offers?days=14&limit=1"] : []);
   needs.push(...ofQuiet(fortnight[0]?.data));
   const members: any[] = (families.data ?? []).flatMap((f) => f.members.map((m: any) => ({ ...m, family: f.family })));
@@ -337,7 +338,7 @@ function Needs() {
   );
 }
 
-const sinceAndBefore = (since: Count, before: Count, answers: number, of: Offer | Offers): string =>
+const sinceAndBefore = (since: Count, before: Count, answers: number, of: Pick<Offer, "channels" | "previousChannels">): string =>
   `Since yesterday ${pct(share(since))} of ${num(answers)} were a yes, before it was ${pct(share(before))}${sameChannels([of])}.`;
 
 /** One entry for all: a broken feed makes many offers fall. */
@@ -354,6 +355,14 @@ function ofFalls(falls: Fall[]): Need[] {
 function ofTotal(all: Offers, last: Offers): Need[] {
   const { fresh } = withoutNew(all), since = totalOf(last, fresh), found = fall(totalOf(all, fresh), since, together(1));
   return found && !found.ofNoes ? [{ mark: "warning", title: "All offers", text: `${sinceAndBefore(found.since, found.before, reached(since), all)} Check that the yeses arrive.` }] : [];
+}
+
+/** Where all channels fall, the cause is not a channel. */
+function ofChannels(all: Offers, last: Offers): Need[] {
+  const found = channelFalls(all, last);
+  return found.length === last.channels?.length ? [] : found.map(({ since, before }) => ({
+    mark: "warning", title: `The channel ${since.channelId}`, text: `${sinceAndBefore(since, before, reached(since), {})} Check that it works and that its yeses arrive.`,
+  }));
 }
 
 function ofQuiet(fortnight?: Offers): Need[] {

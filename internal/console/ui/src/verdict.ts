@@ -30,7 +30,8 @@ export const unused = (e: any, verdict: any, family: any): boolean =>
 /** The days say when the last answer came. */
 export const resultsOf = (id: string): string => `v1/experiments/${encodeURIComponent(id)}/results?by=day`;
 
-export interface Conclusion { answer: string; text: string; winner?: any; decided: boolean; broken?: boolean; harmful?: boolean }
+/** Without a winner, `earner` is the challenger that is shown to earn more than the champion. */
+export interface Conclusion { answer: string; text: string; winner?: any; earner?: any; decided: boolean; broken?: boolean; harmful?: boolean }
 
 export const variantName = (v: string): string => (v === "__champion__" ? "Champion" : v === "__holdout__" ? "Holdout" : v);
 
@@ -135,11 +136,20 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   const mixed = challengers.filter(disagreement).sort((a: any, b: any) => b.value.mean - a.value.mean);
   const earned = (vs: any[]): string => (vs.some((v) => v.value?.missing) ? ` ${withoutValues(r, names)}` : champion?.value ? ` An answer earns ${list(vs.map((v) => amount(v.value.mean)))} against the champion's ${amount(champion.value.mean)}.` : "");
   const figures = (v: any): string => `${pct(v.rate)} accepted${v.value ? `, earns ${amount(v.value.mean)}` : ""}`;
+  const choose = " Decide by what matters to you. The page of a model has “Make champion”.";
   const yesesOnly = champion?.value ? "" : " This counts yeses, not what they are worth.";
   const doubted = challengers.filter((v: any) => v.late?.warning);
   const others = (vs: any[]): string => vs.map((v) => ` ${name(v)} ${disagreement(v)}.`).join("") + (lost.length ? ` ${are(lost)} worse than the champion.` : "");
   const allLost = lost.length > 0 && lost.length === challengers.length;
   const turned = challengers.filter((v: any) => v.daysWarning);
+  const richer = won && mixed.find((v: any) => direction(v.value.anytime) > 0 && v.value.mean > won.value.mean);
+  if (richer) {
+    return {
+      answer: `${name(richer)} has earned most, and ${name(won)} is better than the champion`, decided: true, earner: richer,
+      text: `${[richer, won, ...also].map((v) => `${name(v)}: ${figures(v)}.`).join(" ")} The champion: ${figures(champion)}. Each earns more than the champion; the test does not compare them with each other.` +
+        others(mixed.filter((v: any) => v !== richer)) + (over ? "" : choose),
+    };
+  }
   if (won) {
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
@@ -176,9 +186,9 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   if (mixed.length) {
     const [v, ...rest] = mixed, shown = direction(v.value.anytime);
     return {
-      answer: `${name(v)} ${disagreement(v)}`, decided: shown !== 0, broken: v.value.missing && !over,
+      answer: `${name(v)} ${disagreement(v)}`, decided: shown !== 0, earner: shown > 0 ? v : undefined, broken: v.value.missing && !over,
       harmful: lost.length > 0 || mixed.some((m: any) => (direction(m.value.anytime) || direction(m.anytime)) < 0),
-      text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? " Decide by what matters to you. The page of a model has “Make champion”." : v.value.missing ? " Send them with all variants, and start a new test." : " Let it run if the value matters to you."),
+      text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? choose : v.value.missing ? " Send them with all variants, and start a new test." : " Let it run if the value matters to you."),
     };
   }
   if (allLost) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + earned(lost) + yesesOnly, decided: true, winner: champion };

@@ -68,7 +68,8 @@ func (c *outcomesImport) print(env *environment, sum *importing.Summary) error {
 	for _, e := range sum.Errors {
 		fmt.Fprintln(env.out, e)
 	}
-	_, err := fmt.Fprintf(env.out, "recorded %d outcomes (%d were there already) as import %s\nundo with: praetor outcomes undo %[3]s\n", sum.Recorded, sum.Duplicates, sum.ImportID)
+	_, err := fmt.Fprintf(env.out, "recorded %d outcomes (%d were there already) as import %s\nundo with: praetor outcomes undo %[3]s\n"+
+		"a sorted file misleads models that learn from each outcome, until: praetor models train KEY\n", sum.Recorded, sum.Duplicates, sum.ImportID)
 	return err
 }
 

@@ -15,7 +15,7 @@ from . import portable
 from .errors import ApiError, ModelDiffers, PraetorError
 from .session import Pause, Session, Steps
 from .types import Decision, Score, Variant
-from .values import OFFER, Columns, chunks, content, identifier, ids, labels, named, offers_of, plain, rows, text, times
+from .values import OFFER, Columns, chunks, content, identifier, ids, labels, named, offers_of, plain, rows, sorted_by, text, times
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -376,6 +376,8 @@ def record(
     moments = times(frame[time]) if time else None
     columns = Columns.of(customer, offer, offer_attributes)
     inputs = frame.drop(columns=[target, time] if time and time not in columns.offer_attributes else target)
+    if order := sorted_by(success, columns.attributes(inputs)):
+        warnings.warn(f"the rows are sorted by {order}; that misleads models which learn from each outcome, until you train them with train()", stacklevel=2)
 
     def outcomes() -> Iterator[JSON]:
         for n, (row, accepted) in enumerate(zip(_requests(inputs, columns), success)):

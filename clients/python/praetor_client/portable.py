@@ -134,18 +134,16 @@ def _fold(
         for i, (field, values) in enumerate(zip(fields, transformer.categories_)):
             dropped = None if transformer.drop_idx_ is None else transformer.drop_idx_[i]
             column = {value: 0.0 if n == dropped else left.pop(0) for n, value in enumerate(values)}
-            for value in column:
-                if not isinstance(value, str) and value is not None and value == value:
-                    raise NotPortable(f"{field} has the category {value}: categories must be text; fit and score with astype(str)")
+            names = {value: _category(field, value) for value in column}
             # A missing value counts as the imputer's, or has a category of its own (NaN or None).
             if imputer is not None:
                 missing = column.get(imputer.statistics_[i], 0.0)
             else:
-                missing = sum(weight for value, weight in column.items() if not isinstance(value, str))
+                missing = sum(weight for value, weight in column.items() if names[value] is None)
             bias += missing
             for value, weight in column.items():
-                if isinstance(value, str):
-                    add(f"{field}={value}", weight - missing)
+                if names[value] is not None:
+                    add(f"{field}={names[value]}", weight - missing)
         return bias
     else:
         raise NotPortable(
@@ -154,6 +152,18 @@ def _fold(
     if imputer is not None:
         means.update({field: float(value) for field, value in zip(fields, imputer.statistics_)})
     return bias
+
+
+def _category(field: str, value: Any) -> str | None:
+    """A category as the engine writes it, None for the missing value."""
+    value = plain(value)
+    if value is None or isinstance(value, str):
+        return value
+    if isinstance(value, bool):
+        return str(value).lower()
+    if isinstance(value, (int, float)) and value == int(value) and abs(value) < 1e15:
+        return str(int(value))
+    raise NotPortable(f"{field} has the category {value}: categories must be text, booleans or whole numbers; fit on text, and send the same text in requests")
 
 
 def xgboost_document(model: Any, sample: pd.DataFrame) -> tuple[Any, Sequence[float]]:
@@ -166,7 +176,24 @@ def xgboost_document(model: Any, sample: pd.DataFrame) -> tuple[Any, Sequence[fl
     if best is not None:  # predictions of a model that stopped early use these trees alone
         booster = booster[: int(best) + 1]
     data = xgboost.DMatrix(sample, enable_categorical=True)
-    return json.loads(bytes(booster.save_raw("json"))), booster.predict(data)
+    document, scores = json.loads(bytes(booster.save_raw("json"))), booster.predict(data)
+    if booster.feature_names and (flags := _flags_without_effect(document, sample)):
+        warnings.warn(
+            f"the trees split on {', '.join(flags[:3])}, but treat 0 and 1 equally. If the model was fitted on a sparse matrix, it learned every 0 as missing, "
+            "and its scores here are wrong: fit it on dense data, or leave all zeros out of the sample and of requests",
+            stacklevel=3,
+        )
+    return document, scores
+
+
+def _flags_without_effect(document: Any, sample: pd.DataFrame) -> list[str]:
+    """The columns of 0 and 1 that have splits, and none between these values."""
+    separates: dict[int, bool] = {}
+    for tree in document["learner"]["gradient_booster"].get("model", {}).get("trees", []):
+        for left, feature, threshold in zip(tree["left_children"], tree["split_indices"], tree["split_conditions"]):
+            if left >= 0:
+                separates[feature] = separates.get(feature, False) or 0 < threshold <= 1
+    return [text(sample.columns[i]) for i, does in separates.items() if not does and set(sample.iloc[:, i]) == {0, 1}]
 
 
 def name_the_success(model: Any) -> None:

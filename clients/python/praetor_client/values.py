@@ -7,6 +7,7 @@ import math
 import re
 import warnings
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import date, timedelta
 from decimal import Decimal
@@ -175,6 +176,22 @@ def labels(frame: pd.DataFrame, target: str, positive: Any) -> pd.Series[bool]:
         others = int((~success & (column != 0)).sum())
         warnings.warn(f"{others} rows count as failures, as their {target} is neither 0 nor 1; make the column True or False, or name `positive`", stacklevel=2)
     return success
+
+
+def sorted_by(success: pd.Series[bool], attributes: pd.DataFrame) -> str | None:
+    """The column by which a table is sorted. Labels may also be sorted within groups."""
+    if len(success) < 200:
+        return None
+    rate = float(success.mean())
+    by_chance = 2 * rate * (1 - rate) * len(success)  # changes of the label from a row to the next
+    if by_chance >= 20 and (success.to_numpy(bool)[1:] != success.to_numpy(bool)[:-1]).sum() < by_chance / 4:
+        return text(success.name)
+    for name, column in attributes.items():
+        values = column.dropna()
+        with suppress(TypeError, ValueError, NotImplementedError):  # values without an order
+            if len(values) >= 200 and (values.is_monotonic_increasing or values.is_monotonic_decreasing) and values.iloc[0] != values.iloc[-1]:
+                return text(name)
+    return None
 
 
 def chunks(items: Iterator[dict[str, Any]], most: int) -> Iterator[list[dict[str, Any]]]:

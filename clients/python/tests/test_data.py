@@ -283,9 +283,9 @@ def test_what_cannot_be_carried_is_refused(client: Client, calls: pd.DataFrame) 
     with pytest.raises(NotPortable, match="RandomForestClassifier.*external_endpoint"):
         client.from_sklearn(forest, calls[NUMBERS], "forest")
 
-    flags = pd.DataFrame({"young": calls["age"] < 30})
+    flags = pd.DataFrame({"young": (calls["age"] < 30) / 2})
     encoded = make_pipeline(OneHotEncoder(), LogisticRegression()).fit(flags, calls["y"])
-    with pytest.raises(NotPortable, match=r"young has the category False: .*astype\(str\)"):
+    with pytest.raises(NotPortable, match=r"young has the category 0.5: .*fit on text"):
         client.from_sklearn(encoded, flags, "flags")
 
     # A model that scores otherwise than its weights say is found by its scores.
@@ -452,3 +452,48 @@ def test_durations_are_seconds() -> None:
     day = pd.Timedelta(days=1, milliseconds=500)
     assert plain([day, day.to_pytimedelta(), day.to_timedelta64(), np.timedelta64(1, "ns") * 10**9]) == [86400.5] * 3 + [1]
     assert plain(np.array([1, "NaT"], dtype="timedelta64[D]")) == [86400, None]
+
+
+def test_xgboost_of_a_sparse_matrix_is_warned_of(client: Client) -> None:
+    random = np.random.default_rng(1)
+    plans = random.choice(list("abcd"), (500, 1))
+    label = random.random(500) < np.where(plans[:, 0] == "a", 0.6, 0.1)
+    sparse = OneHotEncoder().fit_transform(plans)
+    sample = pd.DataFrame(sparse.toarray(), columns=list("abcd"))
+    trees = xgboost.XGBClassifier(n_estimators=5, n_jobs=1).fit(sparse, label)
+    want = trees.predict_proba(sparse)[:, 1]
+    trees.get_booster().feature_names = list("abcd")
+    with pytest.warns(UserWarning, match="sparse"):
+        client.from_xgboost(trees, sample, "sparse")
+
+    # Both ways of the advice work.
+    with warnings.catch_warnings():
+        warnings.filterwarnings("error", ".*sparse")
+        client.from_xgboost(xgboost.XGBClassifier(n_estimators=5, n_jobs=1).fit(sample, label), sample, "dense")
+        client.from_xgboost(trees, gaps := sample.replace(0, np.nan), "without-zeros")
+        np.testing.assert_allclose(client.score_frame("without-zeros", gaps)["score"], want, atol=1e-5)
+
+
+def test_categories_may_be_flags_and_codes(client: Client) -> None:
+    random = np.random.default_rng(1)
+    inputs = pd.DataFrame({"vip": random.random(400) < 0.5, "shop": random.choice([-1, 0, 123456789012], 400), "region": random.choice([3, 4, np.nan], 400)})
+    label = random.random(400) < 0.1 + 0.4 * inputs["vip"] + 0.3 * (inputs["region"] == 3)
+    line = make_pipeline(OneHotEncoder(), LogisticRegression()).fit(inputs, label)
+    client.from_sklearn(line, inputs, "codes")
+    sent = pd.DataFrame([{"vip": True, "shop": 0, "region": 3}])
+    np.testing.assert_allclose(client.score_frame("codes", sent)["score"], line.predict_proba(sent)[:, 1], atol=1e-9)
+
+
+@pytest.mark.parametrize("by", [["y"], ["age"], ["plan", "age"], ["offerId", "y"], ["day"], []])
+def test_a_sorted_history_is_warned_of(client: Client, by: list[str]) -> None:
+    random = np.random.default_rng(1)
+    frame = pd.DataFrame({
+        "y": random.random(300) < 0.2, "age": random.integers(18, 70, 300), "plan": random.choice(["a", "b"], 300), "country": "de", "tags": [["a"]] * 300,
+        "offerId": random.choice(["a", "b"], 300), "day": pd.Timestamp.now("UTC") - pd.to_timedelta(random.integers(1, 9, 300), "D"),
+    }).sort_values(by, ascending=False)  # fmt: skip
+    model = client.create_model(f"sorted-{uuid.uuid4().hex}", "contextual_bandit")["id"]
+    with warnings.catch_warnings(record=True) as got:
+        warnings.simplefilter("always")
+        client.record(frame, "y", time="day", model=model)
+    want = [] if by in ([], ["day"]) else [f"the rows are sorted by {'y' if 'y' in by else by[0]}"]
+    assert [str(w.message).partition(";")[0] for w in got if w.category is UserWarning] == want

@@ -166,7 +166,8 @@ func (x *xgboostModel) check() error {
 	case missingNumber.MatchString(l.Attributes.ScikitLearn):
 		return decision.Invalid("model.learner.attributes.scikit_learn", "missing must be NaN: set it before save_model, and leave missing values out of requests")
 	case len(l.FeatureNames) == 0:
-		return decision.Invalid("model.learner.feature_names", "is empty, so that nothing says which input is which: set booster.feature_names before save_model")
+		return decision.Invalid("model.learner.feature_names", "is empty, so that nothing says which input is which: set booster.feature_names before save_model; "+
+			"if it was fitted on a sparse matrix, as a OneHotEncoder makes, it takes 0 as missing: fit it on dense data, or leave all zeros out of requests")
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ func (d directory) Put(ctx context.Context, name string, from io.Reader, size in
 		return err
 	}
 	defer func() {
-		if err = errors.Join(err, f.Close()); err == nil {
+		if err = errors.Join(err, f.Close(), ctx.Err()); err == nil {
 			err = durable.Rename(f.Name(), path)
 		}
 		if err != nil {
@@ -74,7 +74,7 @@ func (d directory) Put(ctx context.Context, name string, from io.Reader, size in
 			return err
 		}
 	}
-	return errors.Join(f.Sync(), ctx.Err())
+	return f.Sync()
 }
 
 func (d directory) makeFolder(path string) error {
@@ -100,7 +100,7 @@ func removeAbandoned(dir string) error {
 	return err
 }
 
-func (d directory) Get(_ context.Context, name string) (io.ReadCloser, error) {
+func (d directory) Get(name string) (*os.File, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func (d directory) List(ctx context.Context, prefix string) ([]Object, error) {
 	return objects, err
 }
 
-func (d directory) Delete(_ context.Context, name string) error {
+func (d directory) Delete(name string) error {
 	if err := checkName(name); err != nil {
 		return err
 	}

@@ -7,9 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"strings"
-	"sync/atomic"
 	"time"
 )
 
@@ -49,19 +47,15 @@ func Open(location string) (Store, error) {
 	if location == "" {
 		return nil, fmt.Errorf("a store needs a directory or s3://BUCKET/PREFIX")
 	}
-	d := directory{root: location, existed: new(atomic.Bool)}
-	info, err := os.Stat(location)
-	d.existed.Store(err == nil && info.IsDir())
-	return d, nil
+	return openMount(location), nil
 }
 
 // OpenShared is Open of a store that others read: in a directory, who may enter it may read
 // its files.
 func OpenShared(location string) (Store, error) {
 	s, err := Open(location)
-	if d, ok := s.(directory); ok {
-		d.shared = true
-		s = d
+	if m, ok := s.(*mount); ok {
+		m.dir.shared = true
 	}
 	return s, err
 }

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"bytes"
+	"context"
 	"errors"
 	"os"
 	"path"
@@ -298,4 +300,65 @@ func TestAnOlderCopyOfTheLake(t *testing.T) {
 	}
 	wantError(t, "Outcomes() before a writing", err, decision.KindUnprocessable, "")
 	must1(l.Outcomes(n.ctx, n.tenant, all))
+}
+
+// Files of a copy came after the repair. The docs' repair by hand removes what is there twice, or erased.
+func TestARepairOfTheLakeByHand(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := fresh(t, into(dir))
+	n.record(mixed(70)...)
+	n.record(mixed(70)...)
+	n.twoWritings()
+	first, _ := filepath.Glob(filepath.Join(dir, "interactions", "*", "*", "0000000000000000.parquet"))
+	copied, err := os.ReadFile(first[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	must1(n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"))
+	until(t, n.ctx, func() bool { return len(n.lake().Removals) == 0 })
+	n.stop()
+	marker, err := os.ReadFile(filepath.Join(dir, "lake.json"))
+	if err := errors.Join(err,
+		os.WriteFile(filepath.Join(filepath.Dir(first[0]), "0000000000000000-copy.parquet"), copied, 0o600),
+		os.WriteFile(filepath.Join(dir, "lake.json"), bytes.Replace(marker, []byte(`"cluster"`), []byte(`"was"`), 1), 0o600),
+	); err != nil {
+		t.Fatal(err)
+	}
+
+	n = start(t, n.dir)
+	_, w := n.writer(dir)
+	w.Look(n.ctx, time.Now())
+	if got, _ := inLake(t, dir, n.tenant); !slices.Equal(got, n.history()) {
+		t.Errorf("the lake has %d interactions, want the history's %d", len(got), len(n.history()))
+	}
+}
+
+// Old days were copied from another cell's lake. A late outcome in them does not show that all before it are there.
+func TestOldDaysInANewLakeLeaveNoHole(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, func(c *Config) { c.Limits.MaxHistoryRows, c.MaxDrop = 100, 1 })
+	ordinal := n.Machine.Directory.Tenants()[n.tenant].Ordinal
+	for n.Machine.History.Floor(ordinal) == 0 {
+		n.record(mixed(20)...)
+	}
+	before, late := n.Machine.History.Applied(), outcome("click", "ann", "o1")
+	late.At = int64(now()) - 30*int64(24*oneHour)
+	n.record(late)
+
+	dir := t.TempDir()
+	store, _ := objectstore.Open(dir)
+	history := func(ctx context.Context, after, upTo uint64, f func(*decision.Outcome) error) error {
+		return n.Machine.History.ScanFrom(ctx, ordinal, after, upTo, f)
+	}
+	r, err := lakefile.Measure(n.ctx, history, n.tenant, before, n.Machine.History.Applied(), lakefile.DefaultLimits())
+	if err != nil {
+		t.Fatal(err)
+	}
+	must1(r.Write(n.ctx, store, history, nil))
+	_, w := n.writer(dir)
+	w.Look(n.ctx, time.Now())
+	if got, _ := inLake(t, dir, n.tenant); !slices.Equal(got, n.history()) {
+		t.Errorf("the lake has %d interactions, want the history's %d", len(got), len(n.history()))
+	}
 }

@@ -63,25 +63,33 @@ func (r *Refill) files(ctx context.Context, store objectstore.Store) ([]File, er
 
 // readIDs adds the ids that a file has after a log index. The file loses its rows after Through:
 // only a refill for a newer backup writes these rows, and the next range has those that are left.
+// It also loses the rows that an earlier file has.
 func (r *Refill) readIDs(ctx context.Context, store objectstore.Store, f *File, after uint64, has map[decision.InteractionID]bool) error {
-	beyond := false
+	var own []decision.InteractionID
+	surplus := map[decision.InteractionID]bool{}
 	if err := read(ctx, store, f, func(rows []struct {
 		InteractionID string `parquet:"interactionId"`
 	}) error {
 		for _, row := range rows {
-			if id, _ := decision.ParseInteractionID(row.InteractionID); id.Index > r.Through {
-				beyond = true
+			if id, _ := decision.ParseInteractionID(row.InteractionID); id.Index > r.Through || has[id] {
+				surplus[id] = true
 			} else if id.Index > after {
-				has[id] = true
+				own = append(own, id)
 			}
 		}
 		return nil
-	}); err != nil || !beyond {
+	}); err != nil {
 		return err
+	}
+	for _, id := range own {
+		has[id] = true
+	}
+	if len(surplus) == 0 {
+		return nil
 	}
 	_, err := rewrite(ctx, store, f, func(i *Interaction) bool {
 		id, _ := decision.ParseInteractionID(i.InteractionID)
-		return id.Index > r.Through
+		return surplus[id]
 	}, "customerId", "importId")
 	return err
 }

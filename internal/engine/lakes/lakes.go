@@ -176,7 +176,7 @@ func (l *Lakes) check(ctx context.Context) (*marker, error) {
 	case m == nil && len(s.Positions) == 0 && l.found.Load() != s.ID: // new, and nothing is complete
 		return nil, errUnmarked
 	case m == nil:
-		return nil, fmt.Errorf("--lake is %s, which does not have the cluster's lake (%s) any more: is it mounted? To begin another lake, start the nodes with --lake %s first", l.config.Location, s.ID, Off)
+		return nil, fmt.Errorf("--lake is %s, which does not have the cluster's lake (%s) any more: is it mounted? If you put a copy back, copy lake.json last. To begin another lake, start the nodes with --lake %s first", l.config.Location, s.ID, Off)
 	case m.ID != s.ID:
 		return nil, fmt.Errorf("--lake is %s, which has the lake %s of another cluster or from before: choose an empty place", l.config.Location, m.ID)
 	}

@@ -36,23 +36,6 @@ func (w *Writer) revise(ctx context.Context, m *marker) (uint64, error) {
 	return m.Revision, w.writeMarker(ctx, m)
 }
 
-// repair brings an older copy of the lake up to date, as far as the cluster can.
-func (w *Writer) repair(ctx context.Context, m *marker) error {
-	w.Log.Warn().Str("lake", w.config.Location).Msg("--lake is an older copy of the lake: erasures are repeated, and missing interactions are written from the history; " +
-		"newer decisions are missing, and files of tenants that were deleted since are yours to delete")
-	clear(w.tenants)
-	w.Machine.RLock()
-	erased := w.Machine.Erasures.After(0)
-	w.Machine.RUnlock()
-	for _, t := range sorted(w.Machine.Directory.Tenants()) {
-		if err := lakefile.EraseAgain(ctx, w.store, t.ID, erased); err != nil {
-			return err
-		}
-	}
-	m.Revision = w.state().Revision
-	return w.refill(ctx, m)
-}
-
 // noteRemovals notes in the marker that files are about to lose rows.
 func (w *Writer) noteRemovals(ctx context.Context, newest *lake.Removal) error {
 	m, err := w.check(ctx)
@@ -63,9 +46,19 @@ func (w *Writer) noteRemovals(ctx context.Context, newest *lake.Removal) error {
 	return w.writeMarker(ctx, m)
 }
 
-// refill writes what the history has and the complete files lack. The marker changes last, so a
-// new leader begins again.
+// beforeFloor returns the log index after which a history begins. It may still have rows of the floor's entry.
+func beforeFloor(floor uint64) uint64 { return max(floor, 1) - 1 }
+
+// refill makes the complete files agree with the history: it repeats the erasures, and writes what
+// they lack. The marker changes last, so a new leader begins again.
 func (w *Writer) refill(ctx context.Context, m *marker) error {
+	if m.behind(w.state()) {
+		w.Log.Warn().Str("lake", w.config.Location).Msg("--lake is an older copy of the lake: erasures are repeated, and missing interactions are written from the history; " +
+			"newer decisions stay missing; if the copying has not ended yet, remove the member cluster from lake.json after it")
+	}
+	w.Machine.RLock()
+	erased := w.Machine.Erasures.After(0)
+	w.Machine.RUnlock()
 	days, first := m.Days, decision.Date(math.MinInt32)
 	if days == 0 && m.Cluster == "" {
 		days = w.config.Days // an older build did not note them
@@ -74,9 +67,13 @@ func (w *Writer) refill(ctx context.Context, m *marker) error {
 		first = w.dates.today(w.Node.LogTime()) - decision.Date(days)
 	}
 	w.sweep = nil // it does not know the new files
+	clear(w.tenants)
 	for _, t := range sorted(w.Machine.Directory.Tenants()) {
+		if err := lakefile.EraseAgain(ctx, w.store, t.ID, erased); err != nil {
+			return err
+		}
 		floor := w.Machine.History.Floor(t.Ordinal)
-		r := lakefile.Refill{Tenant: t.ID, After: floor, Through: w.state().Position(t.Ordinal).Through, First: first, Limits: w.config.Limits}
+		r := lakefile.Refill{Tenant: t.ID, After: beforeFloor(floor), Through: w.state().Position(t.Ordinal).Through, First: first, Limits: w.config.Limits}
 		rows, err := r.Write(ctx, w.store, w.history(&t))
 		w.rows.Add(uint64(rows))
 		if err != nil {
@@ -91,6 +88,7 @@ func (w *Writer) refill(ctx context.Context, m *marker) error {
 	if _, err := w.check(ctx); err != nil { // see move
 		return err
 	}
+	m.Revision = max(m.Revision, w.state().Revision)
 	m.Cluster, m.Removed, m.RemovedAt = w.Node.Status().Cluster, min(m.Removed, w.state().Sequence), 0
 	return w.writeMarker(ctx, m)
 }

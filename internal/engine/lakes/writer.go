@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 	"time"
 
@@ -162,10 +163,7 @@ func (w *Writer) identify(ctx context.Context) (*marker, error) {
 // write writes what was recorded since the last time.
 func (w *Writer) write(ctx context.Context, now time.Time) error {
 	m, err := w.identify(ctx)
-	if err == nil && m.behind(w.state()) {
-		err = w.repair(ctx, m)
-	}
-	if err == nil && (m.Cluster == "" || w.restored(m)) { // an older build did not note restores
+	if err == nil && (m.Cluster == "" || w.restored(m) || m.behind(w.state())) { // an older build did not note restores
 		err = w.refill(ctx, m)
 	}
 	if err != nil {
@@ -267,7 +265,8 @@ func (w *Writer) progress(ctx context.Context, t *catalogue.Tenant, after uint64
 		p = &progress{after: after, through: after} // nobody else writes: there are no files
 	}
 	w.tenants[t.Ordinal] = p
-	if len(p.files) == 0 || w.Machine.History.Floor(t.Ordinal) <= after {
+	floor := w.Machine.History.Floor(t.Ordinal)
+	if len(p.files) == 0 || floor <= after {
 		return p, nil
 	}
 	// The history has lost a part of the range: the files keep it, and are complete.
@@ -275,6 +274,11 @@ func (w *Writer) progress(ctx context.Context, t *catalogue.Tenant, after uint64
 	last := counted.Through
 	if err != nil || last <= after {
 		return p, err
+	}
+	// They may be only some days of it: copied from another lake, or written before a crash.
+	others := lakefile.Refill{Tenant: t.ID, After: beforeFloor(floor), Through: last, First: math.MinInt32, Limits: w.config.Limits}
+	if _, err := others.Write(ctx, w.store, w.history(t)); err != nil {
+		return nil, err
 	}
 	if err := w.complete(ctx, t, after, last); err != nil {
 		return nil, err

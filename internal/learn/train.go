@@ -24,6 +24,18 @@ type TrainOptions struct {
 	Progress func(done float64) // share done in [0, 1]; may be nil
 	// PlainSets makes a logistic regression that builds below command.LevelSets can read.
 	PlainSets bool
+	// Memory bounds the bytes of the names and values that a training counts, and of the rows
+	// that it caches; 0: any.
+	Memory int
+}
+
+// CheckMemory ends a training whose names and values take more bytes than TrainOptions.Memory.
+func CheckMemory(bytes, memory, names int) error {
+	if memory == 0 || bytes <= memory {
+		return nil
+	}
+	return decision.Errorf(decision.KindUnprocessable, "the names and values of %d attributes take more than the %d MiB that a training has for them; "+
+		"list the model's predictors without ids and free text, or raise --max-memory", names, memory>>20)
 }
 
 // Report calls Progress, if there is one.

@@ -24,6 +24,9 @@ import (
 // its models can be trained.
 const MinTrainingInteractions = 50
 
+// memoryPart is the part of the node's memory that is learn.TrainOptions.Memory.
+const memoryPart = 8
+
 // ReasonInsufficientData refines the error of a training without enough rows.
 const ReasonInsufficientData = jobs.ReasonInsufficientData
 
@@ -142,7 +145,9 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if src.ByCustomer, err = learn.HoldsOutCustomers(ctx, &spec, src); err != nil {
 		return err
 	}
-	trained, err := s.trainer(spec.Type)(ctx, spec, data, learn.TrainOptions{Seed: through, Progress: j.Report, PlainSets: s.Level() < command.LevelSets})
+	trained, err := s.trainer(spec.Type)(ctx, spec, data, learn.TrainOptions{
+		Seed: through, Progress: j.Report, PlainSets: s.Level() < command.LevelSets, Memory: int(s.Memory.Limit / memoryPart),
+	})
 	if err != nil {
 		return err
 	}

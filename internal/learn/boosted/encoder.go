@@ -45,10 +45,13 @@ const (
 )
 
 // NewEncoder profiles the examples. It fails where they are of one class or have
-// no usable field.
-func NewEncoder(ctx context.Context, spec *learn.Spec, src learn.Source) (*Encoder, error) {
+// no usable field. memory is that of learn.TrainOptions.
+func NewEncoder(ctx context.Context, spec *learn.Spec, src learn.Source, memory int) (*Encoder, error) {
 	p := newProfile(spec)
-	if err := src.Scan(ctx, func(ex *learn.Example) error { p.add(ex); return nil }); err != nil {
+	if err := src.Scan(ctx, func(ex *learn.Example) error {
+		p.add(ex)
+		return learn.CheckMemory(p.bytes, memory, len(p.fields))
+	}); err != nil {
 		return nil, err
 	}
 	if p.positives == 0 || p.positives == p.rows {

@@ -52,7 +52,7 @@ func market(n int) examples {
 func TestEncoderGivesTheMatrix(t *testing.T) {
 	src := market(300)
 	spec := &learn.Spec{TargetField: "y"}
-	e, err := NewEncoder(t.Context(), spec, src)
+	e, err := NewEncoder(t.Context(), spec, src, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func b2f(b bool) float64 {
 func TestTrainedModelScoresItsRows(t *testing.T) {
 	src := market(300)
 	spec := learn.Spec{TargetField: "y"}
-	e, err := NewEncoder(t.Context(), &spec, src)
+	e, err := NewEncoder(t.Context(), &spec, src, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,12 +161,12 @@ func TestEncoderRefuses(t *testing.T) {
 		bare[i].Row = nil
 	}
 	for name, src := range map[string]examples{"no rows": nil, "one class": one, "no field": bare} {
-		if _, err := NewEncoder(t.Context(), &learn.Spec{}, src); decision.KindOf(err) != decision.KindUnprocessable {
+		if _, err := NewEncoder(t.Context(), &learn.Spec{}, src, 0); decision.KindOf(err) != decision.KindUnprocessable {
 			t.Errorf("%s: NewEncoder() = %v, want unprocessable", name, err)
 		}
 	}
 	src := market(100)
-	e, err := NewEncoder(t.Context(), &learn.Spec{}, src)
+	e, err := NewEncoder(t.Context(), &learn.Spec{}, src, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,11 +24,11 @@ type profile struct {
 
 	rows, positives           int
 	heldOut, heldOutPositives int
+	bytes                     int // about what the fields take
 }
 
 type fieldProfile struct {
 	name           string
-	used           bool
 	numbers, texts int // single values
 	sets           int // rows with a set
 	values         encode.Counter
@@ -53,8 +53,8 @@ func (p *profile) add(ex *learn.Example) {
 	for row := ex.Row; len(row) > 0; {
 		var values decision.Row
 		values, row = encode.Cut(row)
-		if f := p.field(values[0].Name); f.used {
-			f.add(values)
+		if f := p.field(values[0].Name); f != nil {
+			p.bytes += f.add(values)
 		}
 	}
 }
@@ -65,44 +65,45 @@ func (p *profile) fittingHasBothClasses() bool {
 	return positives > 0 && positives < p.rows-p.heldOut
 }
 
+// field returns nil for a field that is not used.
 func (p *profile) field(name string) *fieldProfile {
 	f := p.fields[name]
-	if f == nil {
+	if f == nil && name != "" && len(name) <= maxNameLength && p.inputs.Uses(name) {
 		f = &fieldProfile{name: strings.Clone(name), values: encode.Counter{}, members: encode.Counter{}}
-		f.used = name != "" && len(name) <= maxNameLength && p.inputs.Uses(name)
+		p.bytes += encode.FieldBytes + len(name)
 		p.fields[f.name] = f
 	}
 	return f
 }
 
-func (f *fieldProfile) add(values decision.Row) {
+// add returns by about how many bytes the profile grew.
+func (f *fieldProfile) add(values decision.Row) (grown int) {
 	switch v := &values[0]; v.Kind {
 	case decision.Member, decision.EmptySet:
 		f.sets++
 		for i := range values {
 			if values[i].Text != "" {
-				f.members.Count(values[i].Text)
+				grown += f.members.Count(values[i].Text)
 			}
 		}
 	case decision.Text:
 		f.texts++
-		f.values.Count(v.Text)
+		grown = f.values.Count(v.Text)
 	default:
 		f.numbers++
 		if f.texts > f.numbers { // most likely a field of categories
 			var text [32]byte
-			f.values.Count(string(v.AppendCategory(text[:0])))
+			grown = f.values.Count(string(v.AppendCategory(text[:0])))
 		}
 	}
+	return grown
 }
 
 // columns returns the columns of all fields by ascending name and member.
 func (p *profile) columns() []Column {
 	var columns []Column
 	for _, f := range p.fields {
-		if f.used {
-			columns = f.appendColumns(columns)
-		}
+		columns = f.appendColumns(columns)
 	}
 	slices.SortFunc(columns, func(a, b Column) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Member, b.Member))

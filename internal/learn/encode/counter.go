@@ -18,25 +18,32 @@ const CountedValues = 64 * 1000
 // number of rows divided by it.
 type Counter map[string]*int
 
+// FieldBytes is about what the profile of a field takes with its first values, besides its name.
+const FieldBytes = 512
+
 // Count counts one value, of which it keeps a copy, in a table of CountedValues.
-func (c Counter) Count(value string) { c.CountWithin(CountedValues, value) }
+// It returns by about how many bytes the table grew.
+func (c Counter) Count(value string) int { return c.CountWithin(CountedValues, value) }
 
 // CountWithin is Count in a table of another size, which must be the same at
 // every call.
-func (c Counter) CountWithin(size int, value string) {
+func (c Counter) CountWithin(size int, value string) (grown int) {
+	const entry = 64 // bytes besides the value
 	if n, ok := c[value]; ok {
 		*n++
-		return
+		return 0
 	}
 	for len(c) >= size {
 		for v, n := range c {
 			if *n--; *n == 0 {
 				delete(c, v)
+				grown -= entry + len(v)
 			}
 		}
 	}
 	n := 1
 	c[strings.Clone(value)] = &n
+	return grown + entry + len(value)
 }
 
 // Frequent returns the most frequent values that occur at least least times, at

@@ -31,6 +31,7 @@ type profile struct {
 	// next field is usually the one that followed last time.
 	order                        []*fieldProfile
 	rows, positives, heldOutRows int
+	bytes                        int // about what the fields take
 }
 
 // fieldProfile profiles one field; an unused one only has its name.
@@ -72,38 +73,48 @@ func (p *profile) add(ex *learn.Example) {
 			if i == 0 || ex.Row[i-1].Name != f.Name {
 				fp.rows++
 			}
-			fp.add(f)
+			p.bytes += fp.add(f)
 		}
 	}
 }
+
+// maxUnused is up to how many fields the unused ones are remembered, which saves time.
+const maxUnused = 1000
 
 func (p *profile) field(name string) *fieldProfile {
 	fp := p.fields[name]
 	if fp == nil {
 		fp = &fieldProfile{name: strings.Clone(name), used: p.inputs.Uses(name), counts: encode.Counter{}, sample: encode.Spread{Most: sampled}}
-		p.fields[fp.name] = fp
+		if fp.used || len(p.fields) < maxUnused {
+			p.fields[fp.name] = fp
+			p.bytes += encode.FieldBytes + len(name)
+		}
 	}
 	return fp
 }
 
-func (fp *fieldProfile) add(f *decision.Field) {
+// add returns by about how many bytes the profile grew.
+func (fp *fieldProfile) add(f *decision.Field) (grown int) {
 	switch f.Kind {
 	case decision.Number, decision.Bool:
 		fp.moment(f.Num)
+		before := cap(fp.sample.Values)
 		fp.sample.Add(f.Num)
+		grown = 8 * (cap(fp.sample.Values) - before)
 		if fp.numbers == 1 {
 			fp.least, fp.most = f.Num, f.Num
 		}
 		fp.least, fp.most = min(fp.least, f.Num), max(fp.most, f.Num)
 		if fp.texts > fp.numbers { // most likely a field of categories
 			var text [32]byte
-			fp.counts.Count(string(encode.AppendCategory(text[:0], f)))
+			grown += fp.counts.Count(string(encode.AppendCategory(text[:0], f)))
 		}
 	case decision.Text, decision.Member:
 		fp.texts++
 		fp.set = fp.set || f.Kind == decision.Member
-		fp.counts.Count(f.Text)
+		grown = fp.counts.Count(f.Text)
 	}
+	return grown
 }
 
 // numeric reports whether most values of the field are numbers.

@@ -1,6 +1,7 @@
 package logistic
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"math/rand/v2"
@@ -24,7 +25,7 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if !cfg.seeded {
 		cfg.seed = opts.Seed
 	}
-	t := training{cfg: cfg, opts: &opts, rng: rand.New(rand.NewPCG(cfg.seed, 0)), remember: examplecache.Limit}
+	t := training{cfg: cfg, opts: &opts, rng: rand.New(rand.NewPCG(cfg.seed, 0)), remember: min(examplecache.Limit, cmp.Or(opts.Memory, math.MaxInt))}
 	if err := t.read(ctx, &spec, src); err != nil {
 		return learn.Trained{}, err
 	}
@@ -72,7 +73,7 @@ func (t *training) read(ctx context.Context, spec *learn.Spec, src learn.Source)
 	if err := src.Scan(ctx, func(ex *learn.Example) error {
 		p.add(ex)
 		remembered.Add(ex)
-		return nil
+		return learn.CheckMemory(p.bytes, t.opts.Memory, len(p.fields))
 	}); err != nil {
 		return err
 	}

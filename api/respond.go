@@ -48,6 +48,8 @@ type Recorded struct {
 	NumbersAsText []string `json:"numbersAsText,omitempty"`
 	// ChangedInputs had another value in the decision. If only successes change them, they give the label away.
 	ChangedInputs []string `json:"changedInputs,omitempty"`
+	// UnknownModel says that no model has the modelId, so the outcome teaches no family.
+	UnknownModel bool `json:"unknownModel,omitempty"`
 }
 
 // BulkRecorded is the answer to many outcomes.

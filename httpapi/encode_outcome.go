@@ -28,6 +28,9 @@ func appendRecorded(dst []byte, in *outcomes.Input, r *outcomes.Result, numbersA
 	if r.Duplicate {
 		dst = append(dst, `,"duplicate":true`...)
 	}
+	if in.Family == outcomes.UnknownFamily && !r.Duplicate {
+		dst = append(dst, `,"unknownModel":true`...)
+	}
 	dst = appendNames(dst, `,"numbersAsText":[`, numbersAsText)
 	if in.Amendment != nil {
 		dst = appendNames(dst, `,"changedInputs":[`, in.Amendment.Changed)

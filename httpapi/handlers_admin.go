@@ -19,7 +19,13 @@ func (s *Server) createKey(rq *request) error {
 	var expires decision.Time
 	var scope catalogue.KeyScope
 	d := &rq.decoder
+	// Unknown fields are ignored, but these would leave the key without its limit.
+	misspelt := func() {
+		d.wrongf("is not a known field: a key is limited by families, optimizations and expiresAt")
+		d.Skip()
+	}
 	if err := rq.form(fields{
+		"family": misspelt, "optimization": misspelt, "scope": misspelt, "scopes": misspelt, "expires": misspelt, "expires_at": misspelt, "expiresIn": misspelt,
 		"name": set(&name, d.name),
 		"role": set(&role, oneOf(d, "service", "viewer", "editor", "admin")),
 		"expiresAt": d.unlessNull(func() {

@@ -322,6 +322,7 @@ paths:
         tools do; what would change its scores and has no form here is refused. In the registry an imported model starts as a draft. A configuration's secrets
         are not in an export: give config with them. A key of config or learningConfig that this build does not know is refused (400), as in a create:
         upgrade first, or give that field without the key. The body may have 64 MiB.
+        Of that, `config`, `predictors` and the other settings may have 8 times the size of an ordinary body, and less on a node with under 1 GiB (413).
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -2574,6 +2575,7 @@ paths:
         The answer is the only place where the key itself is ever shown. Applications get the role service.
         A key expires at the latest with the key that makes it: see `expiresAt` in the answer.
         A tenant may have 10 000 keys, a sandbox 100; another is 409.
+        The fields `family`, `optimization`, `scope`, `scopes`, `expires`, `expires_at` and `expiresIn` are 400: if they were ignored, the key would have no limit.
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
@@ -6522,6 +6524,7 @@ components:
         status: {type: string, enum: [recorded]}
         timestamp: {$ref: "#/components/schemas/Time"}
         duplicate: {type: boolean, description: true of a repetition of what was recorded before; else absent}
+        unknownModel: {type: boolean, description: "true if no model has the `modelId`, and nothing else names a family: the outcome is recorded, and teaches no family; else absent"}
         changedInputs: {type: array, items: {type: string}, description: "of a joined outcome: the inputs that it gave another value than its decision had. Models learn the outcome's value. If only successes change it, it gives the label away: send it under another name. Absent without any, and below level 16 of the log"}
         numbersAsText: {type: array, items: {type: string}, description: "of an outcome that names a decision or a model: the attributes that came as text, such as `\"95000\"`, and that this model knows only as numbers. It takes them for missing; send them as numbers. Absent if there are none"}
     BulkOutcomes:

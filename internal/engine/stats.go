@@ -75,6 +75,7 @@ type Stats struct {
 	Pending         pending.Stats // decisions that wait on this node for their outcomes
 	SilentDecisions uint64        `metric:"decisions_silent_total" help:"Decisions of this node that nobody answered, recorded as no_response."`
 	CountedSilence  uint64        `metric:"decisions_counted_silent_total" help:"Decisions of this node that models counted as negatives before their reward window ended."`
+	UnknownModels   uint64        `metric:"outcomes_unknown_model_total" help:"Outcomes, sent to this node, whose modelId is that of no model: they teach no family."`
 	LostDecisions   uint64        `metric:"decisions_lost_total" help:"Outcomes, sent to this node, of decisions that no node remembered: too late, not in the sample, or lost with their node."`
 	Answered        labels.Stats  // decisions whose outcomes are remembered, on every node
 
@@ -168,6 +169,7 @@ func (e *Engine) Stats() Stats {
 	for _, t := range e.tasks {
 		s.Tasks = append(s.Tasks, TaskStats{t.name, t.runs.Load(), time.Duration(t.nanos.Load()).Seconds()})
 	}
+	s.UnknownModels = e.Outcomes.UnknownModels.Load()
 	s.Pending, s.SilentDecisions, s.LostDecisions = e.local.pending.Stats(), e.Outcomes.Silent.Load(), e.Outcomes.Lost.Load()
 	s.CountedSilence = e.Outcomes.Counted.Load()
 	return s

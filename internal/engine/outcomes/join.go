@@ -71,11 +71,30 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Princi
 		if o.Lost() {
 			s.Lost.Add(1)
 		}
-		if mark, ok := pending.MarkOf(o.DecisionID); ok && !o.Joined && o.ModelID == "" && scope == nil {
+		if mark, ok := pending.MarkOf(o.DecisionID); ok && !o.Joined && (o.ModelID == "" || o.Family == "") && scope == nil {
 			o.Family = cmp.Or(s.recordedFamily(t, o, mark), s.marks.family(&s.Machine.Directory, t.ID, mark))
 		}
 	}
+	for i := range outcomes {
+		s.placeUnknown(t.ID, &outcomes[i].Outcome)
+	}
 	return refused
+}
+
+// UnknownFamily is the family of outcomes whose model does not exist.
+const UnknownFamily = "(unknown model)"
+
+// placeUnknown gives a family to an outcome whose model does not exist, or it would teach all.
+// An import may name the models of another system, and is for all.
+func (s *Outcomes) placeUnknown(tenantID string, o *decision.Outcome) {
+	switch {
+	case o.ModelID == "" || o.Family != "":
+	case s.marks.family(&s.Machine.Directory, tenantID, pending.Mark(o.ModelID)) == o.ModelID:
+		o.Family = o.ModelID
+	case o.ImportID == "":
+		o.Family = UnknownFamily
+		s.UnknownModels.Add(1)
+	}
 }
 
 // keyExperiments are the running experiments of a limited key's families. Their challengers may be of
@@ -178,7 +197,7 @@ func (s *Outcomes) complete(tenantID string, o *decision.Outcome, m *pending.Mat
 	if o.ChannelID != m.ChannelID && (m.ChannelID != "" || m.Counted != nil || silence) {
 		o.OtherChannel, o.DecidedChannel = true, m.ChannelID
 	}
-	if setMissing(&o.ModelID, m.ModelID); o.ModelID == m.ModelID {
+	if setMissing(&o.ModelID, m.ModelID); o.ModelID == m.ModelID || o.Family == "" {
 		o.Family = m.Family
 	}
 	o.Attributes = decision.AppendMerged(nil, m.Row, o.Attributes)

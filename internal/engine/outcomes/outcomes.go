@@ -15,17 +15,18 @@ import (
 // Outcomes has the recorded outcomes of a cluster.
 type Outcomes struct {
 	*core.Core
-	Silent      atomic.Uint64 // decisions of this node that nobody answered
-	Counted     atomic.Uint64 // decisions of this node whose silence counted provisionally
-	Lost        atomic.Uint64 // outcomes of decisions that no node remembered
-	registry    *registry.Registry
-	experiments *experiments.Experiments
-	pending     *pending.Store // the decisions of this node that wait for their outcomes
-	progress    *pending.Progress
-	decisions   *decisionlog.Log
-	marks       marks
-	start       start
-	refusals    refusals
+	Silent        atomic.Uint64 // decisions of this node that nobody answered
+	Counted       atomic.Uint64 // decisions of this node whose silence counted provisionally
+	UnknownModels atomic.Uint64 // outcomes that got the UnknownFamily
+	Lost          atomic.Uint64 // outcomes of decisions that no node remembered
+	registry      *registry.Registry
+	experiments   *experiments.Experiments
+	pending       *pending.Store // the decisions of this node that wait for their outcomes
+	progress      *pending.Progress
+	decisions     *decisionlog.Log
+	marks         marks
+	start         start
+	refusals      refusals
 }
 
 // New returns what records outcomes on a node.

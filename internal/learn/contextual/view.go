@@ -40,8 +40,8 @@ type rowView struct {
 	cells       []cell  // by feature
 }
 
-// cell has a weight, and P_j and 2μ_j of the posterior.
-type cell struct{ w, p, mu2 float32 }
+// cell has a weight, P_j and 2μ_j of the posterior, and the row's sum q_j.
+type cell struct{ w, p, mu2, q float32 }
 
 // Publish returns a view of everything observed. It costs O(rows that changed ×
 // columns).
@@ -85,7 +85,7 @@ func (l *Learner) render(r *row) *rowView {
 	v := &rowView{base: float32(p.base), floor: float32(p.floor), n: float32(r.n), cells: make([]cell, len(r.w))}
 	v.cells[0].w = float32(r.w[0])
 	for j := 1; j < len(r.w); j++ {
-		v.cells[j] = cell{float32(r.w[j]), float32(p.p[j]), float32(2 * p.mu[j])}
+		v.cells[j] = cell{float32(r.w[j]), float32(p.p[j]), float32(2 * p.mu[j]), float32(r.q[j])}
 	}
 	return v
 }
@@ -124,6 +124,7 @@ type scratch struct {
 	features, traits []feature
 	short            []short // the features again
 	known            []known // by the row of a trait: what it says of this customer
+	categories       []category
 	offers           []normal
 	contenders       []contender
 	trials           []trial
@@ -143,6 +144,7 @@ func (v *view) begin(s *scratch, row decision.Row) {
 	for _, f := range s.features {
 		s.short = append(s.short, short{f.at, float32(f.x)})
 	}
+	s.categories = v.categories(s.categories[:0], s.short)
 	s.known = slices.Grow(s.known[:0], len(v.rows))[:len(v.rows)]
 	clear(s.known)
 }
@@ -159,7 +161,9 @@ func (v *view) row(id string) *rowView {
 // variance that all offers share moves no choice and is left out.
 func (v *view) offer(s *scratch, id string, attributes decision.Row) normal {
 	s.traits = v.traits.encode(attributes, s.traits[:0])
-	z, variance := v.row(id).score(s.short, v.prior[groupOffer])
+	own := v.row(id)
+	z, variance := own.score(s.short, v.prior[groupOffer])
+	variance += own.gap(s.categories, v.prior[groupOffer])
 	for _, t := range s.traits {
 		k := &s.known[t.at]
 		if !k.done {

@@ -228,7 +228,7 @@ func variantResults(r *optimizations.Results) []api.VariantFigures {
 		v, c := int(variant), r.Counts[variant]
 		x := api.VariantFigures{Number: v + 1, Variant: r.Plan.AppendVariant(nil, v), Exposures: c.Exposures, Conversions: c.Rewards}
 		if c.Trials > 0 { // an exposure of this moment is none yet
-			rate := c.Rewards / c.Trials
+			rate := (c.Rewards + r.RefundsDue[v]) / c.Trials
 			x.Rate = &rate
 		}
 		x.ProbBest = 1 / float64(len(allowed))

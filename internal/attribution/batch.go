@@ -45,6 +45,7 @@ func Batch(rules Rules, periods Periods, now int64, exposures Stream[Exposure], 
 		}
 	}
 	t.curves = t.ownCurves()
+	t.refunds.estimate()
 	return t, nil
 }
 

@@ -43,16 +43,18 @@ func (d *recentDelays) add(rules *Rules, j *Journey, from int64) {
 }
 
 // delays yields for each reward that counts the latest exposure before it, and the time between them.
-// Exposures before a time are left out.
+// Exposures before a time are left out, and so are refunds.
 func (j *Journey) delays(rules *Rules, from int64) iter.Seq2[*touch, int64] {
 	return func(yield func(*touch, int64) bool) {
-		lastTouch, counted := Rules{Window: rules.Window}, -1
+		lastTouch, counted, sold := Rules{Window: rules.Window}, -1, false
 		for _, g := range j.gains {
 			i := j.credited(rules, g.At)
 			if i < 0 || i == counted && !rules.Numeric { // a boolean reward counts once
 				continue
 			}
-			counted = i
+			if counted, sold = i, sold || g.Value > 0; rules.Numeric && sold && g.Value < 0 {
+				continue
+			}
 			if x := &j.touches[j.credited(&lastTouch, g.At)]; x.At >= from && !yield(x, g.At-x.At) {
 				return
 			}

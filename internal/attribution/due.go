@@ -59,13 +59,7 @@ func (t *Table) addConverter(j *Journey) {
 // The curves have the delay after a visitor's latest exposure, but a reward may be that of an earlier
 // one. Then more is due. The error allows for that, see returnError.
 func (t *Table) addDue(all []factorial.Stratum, periods Periods) {
-	// A visitor is counted in its first period with a share, so a later one may have no visitors.
-	largest := map[float64]int{}
-	for i, p := range periods {
-		if at, ok := largest[p.Percent]; !ok || all[i].Weight() > all[at].Weight() {
-			largest[p.Percent] = i
-		}
-	}
+	largest := largestStrata(all, periods)
 	young := make([]map[place]*ages, len(all))
 	var everywhere map[place]*ages
 	for p, n := range t.young {
@@ -98,6 +92,18 @@ func (t *Table) addDue(all []factorial.Stratum, periods Periods) {
 			due.SE = math.Hypot(due.SE, returnError*due.Sum*float64(x.returns)/float64(max(x.visitors, 1)))
 		}
 	}
+}
+
+// largestStrata returns for each share of the holdout the period with the most weight.
+// A visitor is counted in its first period with a share, so a later one may have no visitors.
+func largestStrata(all []factorial.Stratum, periods Periods) map[float64]int {
+	largest := map[float64]int{}
+	for i, p := range periods {
+		if at, ok := largest[p.Percent]; !ok || all[i].Weight() > all[at].Weight() {
+			largest[p.Percent] = i
+		}
+	}
+	return largest
 }
 
 // delaysKnown reports whether enough exposures are so old that every variant would have nearly all

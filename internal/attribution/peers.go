@@ -42,6 +42,7 @@ func (t *Table) PeersFrom(age Age, pooled bool) (all []Peers) {
 		}
 		entry(&counted, k).add(*c)
 	}
+	t.refunds.deduct(counted, pooled)
 	maps.DeleteFunc(counted, func(k timed, _ *counts) bool {
 		return k.slot == undated || Age(k.age) < age || share(k.variant, k.moment) < ripe
 	})

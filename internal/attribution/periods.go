@@ -156,7 +156,7 @@ func (t *Tracker) SetPeriods(periods Periods, now int64) {
 // Lift compares the treated with the held out, within each period; percent is held out where there
 // are no periods. The visitors of a period that lacks its holdout are counted, but not compared.
 // Where the variants' delays differ, it has the rewards that are still to come, and no test until
-// the delays are known.
+// the delays are known. It always has the refunds that are still to come.
 func (t *Table) Lift(percent float64) factorial.Lift {
 	s := t.strata
 	if len(s.periods) == 0 {
@@ -178,6 +178,7 @@ func (t *Table) Lift(percent float64) factorial.Lift {
 			Users:   a.Users, Repeated: o.repeated, Sums: [2]float64{a.Sum, b.Sum}, Products: (t.arm(o.both).SumSq - a.SumSq - b.SumSq) / 2,
 		})
 	}
+	t.addRefundsDue(all, s.periods)
 	if len(t.curves) == 0 {
 		return factorial.StratifiedLift(all, shared, t.rules.Numeric)
 	}

@@ -133,6 +133,7 @@ func (t *Table) series(observed []factorial.Observed) []factorial.Series {
 	for k, c := range t.visits.timed {
 		entry(&all, k).add(*c)
 	}
+	t.refunds.deduct(all, false)
 	keys := slices.SortedFunc(maps.Keys(all), timed.compare)
 	series := make([]factorial.Series, turns)
 	for i, k := range keys {

@@ -1,6 +1,7 @@
 package attribution
 
 import (
+	"math"
 	"math/bits"
 
 	"github.com/praetor-engine/praetor/internal/wire"
@@ -27,6 +28,12 @@ func squareOf(x int64) sum {
 	m := uint64(max(x, -x))
 	high, low := bits.Mul64(m, m)
 	return sum{high, low}
+}
+
+// times returns about s·x. Both must not be negative, and x at most 1.
+func (s sum) times(x float64) sum {
+	high, low := math.Modf(math.Ldexp(s.float()*x, -64))
+	return sum{uint64(high), uint64(math.Ldexp(low, 64))}
 }
 
 // float returns the nearest float, or one next to it.

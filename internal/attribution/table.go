@@ -67,14 +67,15 @@ type Table struct {
 	firstPeriodOnly bool // see Tracker.StoreFirstPeriodOnly
 
 	// Of a table as of a time:
-	now    int64
-	young  map[youngPlace]uint64 // exposures that are younger than the window
-	visits visits
-	waits  waits
-	late   Late
-	leads  leads
-	closed int64        // rewards before it may be forgotten
-	recent recentDelays // with first touch
+	now     int64
+	young   map[youngPlace]uint64 // exposures that are younger than the window
+	visits  visits
+	waits   waits
+	late    Late
+	leads   leads
+	closed  int64        // rewards before it may be forgotten
+	recent  recentDelays // with first touch or numeric rewards
+	refunds refunds
 	// uncompared has the remembered exposures of periods without a holdout.
 	uncompared map[dayPlace]*counts
 	timings    map[timingPlace]*timingCounts // of the visitors' first rewards
@@ -161,7 +162,10 @@ func (t *Table) survey(j *Journey) {
 	t.addConverter(j)
 	t.leads.add(&t.rules, j)
 	t.strata.add(&t.rules, j.touches)
-	if t.rules.First {
+	if t.rules.Numeric {
+		t.addSales(j)
+	}
+	if t.rules.First || t.rules.Numeric {
 		t.recent.add(&t.rules, j, t.closed)
 	}
 	last := -1
@@ -186,7 +190,7 @@ func (t *Table) shares() func(uint16, moment) float64 {
 		}
 	}
 	delays, exposures := &t.delays, t.Exposures()
-	if t.rules.First {
+	if t.rules.First || t.refunds.seen { // the stored delays include those of refunds
 		delays, exposures = &t.recent.rewards, t.recent.exposures
 	}
 	share := curve(delays, &ages, exposures-aged, t.rules.Window)

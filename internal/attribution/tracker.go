@@ -87,6 +87,7 @@ func (t *Tracker) Table(now int64) *Table {
 		table.survey(j)
 	}
 	table.curves = table.ownCurves()
+	table.refunds.estimate()
 	return table
 }
 

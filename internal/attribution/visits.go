@@ -126,7 +126,7 @@ func (c *counts) around(m float64) float64 {
 
 // Weighted is Observed with trials and rewards as so many independent ones as they are worth: the
 // exposures of one visitor are alike. Visitors whom a tracker has forgotten are taken to be like
-// those that it remembers. The season is taken out.
+// those that it remembers. The season is taken out, and so are the refunds that are still to come.
 func (t *Table) Weighted() []factorial.Observed {
 	type sums struct{ n, trials, sum, square float64 }
 	excess, unit, ripeness := map[place]sums{}, t.rules.unit(), t.shares()
@@ -136,10 +136,11 @@ func (t *Table) Weighted() []factorial.Observed {
 		excess[k.place] = sums{x.n + n, x.trials + n*ripeness(k.variant, k.moment), x.sum + share*c.sum.float()*unit, x.square + share*c.square.float()*unit*unit}
 	}
 	observed, effects := t.Observed(), t.visits.designEffects()
+	ofRefunds := t.deductRefunds(observed)
 	ofCurves := t.curveEffects(observed)
 	for i := range observed {
 		o := &observed[i]
-		x, effect := excess[place{variant: uint16(o.Variant), cell: o.Cell}], cmp.Or(effects[o.Variant], 1)+ofCurves[o.Variant]
+		x, effect := excess[place{variant: uint16(o.Variant), cell: o.Cell}], cmp.Or(effects[o.Variant], 1)+ofCurves[o.Variant]+ofRefunds[o.Variant]
 		if x.n == 0 && effect == 1 {
 			continue
 		}

@@ -73,6 +73,8 @@ type Results struct {
 	Provisional bool
 	// UnknownFactors are the context factors that next to no visitor has. Of a warehouse, Reading warns of them.
 	UnknownFactors []string
+	// RefundsDue is by variant, 0 or less. It is not known of a warehouse.
+	RefundsDue map[int]float64
 }
 
 // OfDay is what the exposures of a variant on one day brought.
@@ -112,7 +114,7 @@ func (s *Optimizations) Results(ctx context.Context, tenant, id string) (Results
 			return Results{}, err
 		}
 		observed := seen.Table.Observed()
-		r.UnknownFactors = rt.Plan.UnknownFactors(observed)
+		r.UnknownFactors, r.RefundsDue = rt.Plan.UnknownFactors(observed), seen.Table.RefundsDue()
 		for _, o := range observed {
 			r.Counts[o.Variant].Exposures += o.N
 			r.Counts[o.Variant].Trials += o.Trials()

@@ -20,12 +20,16 @@ const (
 //	context[c] + l−1      level l ≥ 1 of context factor c; the last is unknown
 //	pair[f][g] + (l−1)·(L_g−1) + m−1     levels l of f and m of g > f
 //	cross[f][c] + (l−1)·L_c + m−1        levels l of f and m of context factor c
+//	firstTerm + t         term t, of a segment
 type design struct {
 	space         *factorial.Space
 	size          int
 	main, context []int
 	pair, cross   [][]int
 	firstPair     int // from here on parameters are of pairs
+	firstTerm     int // and from here on of segments
+	terms         []term
+	bySegment     map[segment][]int // the numbers of its terms
 }
 
 func newDesign(s *factorial.Space) *design {
@@ -53,6 +57,7 @@ func newDesign(s *factorial.Space) *design {
 		}
 		d.pair, d.cross = append(d.pair, pair), append(d.cross, cross)
 	}
+	d.firstTerm, d.bySegment = d.size, map[segment][]int{}
 	return d
 }
 
@@ -61,7 +66,7 @@ func (d *design) deviation(parameter int) float64 {
 	switch {
 	case parameter == 0:
 		return interceptDeviation
-	case parameter < d.firstPair:
+	case parameter < d.firstPair, parameter >= d.firstTerm:
 		return mainDeviation
 	}
 	return pairDeviation
@@ -92,6 +97,11 @@ func (d *design) appendEffects(dst []int, variant int, cell uint64) []int {
 			if m := s.CellLevel(cell, c); m > 0 {
 				dst = append(dst, d.cross[f][c]+(int(l)-1)*len(s.Context[c].Levels)+m-1)
 			}
+		}
+	}
+	for _, i := range d.termsOf(cell) {
+		if t := &d.terms[i]; t.factor == every || int(levels[t.factor]) == t.level {
+			dst = append(dst, d.firstTerm+i)
 		}
 	}
 	return dst
@@ -126,6 +136,11 @@ func (d *design) widths(bias []float64) []float64 {
 			set(d.cross[f][c], n*len(s.Context[c].Levels), bias[f])
 		}
 	}
+	for i, t := range d.terms {
+		if t.factor != every {
+			set(d.firstTerm+i, 1, bias[t.factor])
+		}
+	}
 	return w
 }
 
@@ -138,25 +153,41 @@ type share struct {
 // place is where values are predicted: a context cell, or a mean of several.
 type place struct {
 	contexts [][]share // by context factor
+	terms    []termShare
+}
+
+// termShare is how much of a term's segment there is.
+type termShare struct {
+	term   int
+	weight float64
 }
 
 // placeOf returns a cell.
 func (d *design) placeOf(cell uint64) place {
-	p := place{make([][]share, len(d.space.Context))}
+	p := place{contexts: make([][]share, len(d.space.Context))}
 	for c := range d.space.Context {
 		if m := d.space.CellLevel(cell, c); m > 0 {
 			p.contexts[c] = []share{{m, 1}}
 		}
+	}
+	for _, t := range d.termsOf(cell) {
+		p.terms = append(p.terms, termShare{t, 1})
 	}
 	return p
 }
 
 // meanPlace returns the mean of the cells of what was observed.
 func (d *design) meanPlace(observed []factorial.Observed) place {
-	p := place{make([][]share, len(d.space.Context))}
-	total := 0.0
+	p := place{contexts: make([][]share, len(d.space.Context))}
+	total, inTerm := 0.0, make([]float64, len(d.terms))
 	for i := range observed {
 		total += float64(observed[i].N)
+		for _, t := range d.termsOf(observed[i].Cell) {
+			inTerm[t] += float64(observed[i].N)
+		}
+	}
+	for t, n := range inTerm {
+		p.terms = append(p.terms, termShare{t, n / total})
 	}
 	for c := range d.space.Context {
 		weights := make([]float64, len(d.space.Context[c].Levels)+1)

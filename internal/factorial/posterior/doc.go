@@ -20,6 +20,9 @@
 // are brought to mean 0 and variance 1 first, which gives the priors their units. Where
 // orders are rare the priors are narrower, as those of MAB.
 //
+// Large combinations of context levels also have base rates of their own (segments.go),
+// and their own effect of a design level where the data demand it (exceptions.go).
+//
 // # Allocation
 //
 // Thompson sampling by table: Draws parameter vectors are drawn, and for each of them

@@ -44,20 +44,33 @@ type example struct {
 // newRegression fits the model.
 func newRegression(s *factorial.Space, observed []factorial.Observed, numeric bool, bias []float64) (*regression, error) {
 	r := &regression{design: newDesign(s), numeric: numeric, scale: 1, unit: 1}
-	r.widths = r.design.widths(bias)
-	examples := r.examples(observed)
-	var err error
-	if numeric {
-		err = r.fitLinear(examples, observed)
-	} else {
-		err = r.fitLogistic(examples)
+	r.addSegments(observed, numeric)
+	examples, err := r.fit(observed)
+	for left := r.affordableExceptions(examples); err == nil && left > 0; left-- {
+		exception, found := r.findException(examples, observed)
+		if !found {
+			break
+		}
+		r.addTerm(exception)
+		examples, err = r.fit(observed)
 	}
 	if err != nil {
 		return nil, err
 	}
+	r.widths = r.design.widths(bias)
 	r.theta, r.z = make([]float64, r.size), make([]float64, len(r.occurring))
 	r.sums = newUtilities(s)
 	return r, nil
+}
+
+// fit fits the parameters that the design has now.
+func (r *regression) fit(observed []factorial.Observed) ([]example, error) {
+	r.occurring = nil
+	examples := r.examples(observed)
+	if r.numeric {
+		return examples, r.fitLinear(examples, observed)
+	}
+	return examples, r.fitLogistic(examples)
 }
 
 // examples finds the parameters that occur and what was observed in their terms.

@@ -44,6 +44,14 @@ func (u *utilities) predict(d *design, theta []float64, at *place, out []float64
 			}
 		}
 	}
+	for _, s := range at.terms {
+		x := float64(s.weight * theta[d.firstTerm+s.term])
+		if t := &d.terms[s.term]; t.factor == every {
+			base += x
+		} else {
+			u.of[0][t.factor][t.level] += x
+		}
+	}
 	u.walk(d, theta, 0, base, out)
 }
 

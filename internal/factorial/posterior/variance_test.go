@@ -8,14 +8,14 @@ import (
 	"github.com/praetor-engine/praetor/internal/factorial"
 )
 
-// segment is a context with its exposures of each variant, their chances of an order, and the size of orders.
-type segment struct {
+// audience is a context with its exposures of each variant, their chances of an order, and the size of orders.
+type audience struct {
 	exposures int
 	rates     [2]float64
 	size      float64
 }
 
-func ordersOf(rng *rand.Rand, segments ...segment) (observed []factorial.Observed) {
+func ordersOf(rng *rand.Rand, segments ...audience) (observed []factorial.Observed) {
 	for v := range 2 {
 		for cell, s := range segments {
 			o := factorial.Observed{Variant: v, Cell: uint64(cell), N: uint64(s.exposures)}
@@ -35,7 +35,7 @@ func ordersOf(rng *rand.Rand, segments ...segment) (observed []factorial.Observe
 func TestLargeOrdersOfOneContextDoNotDecideForAll(t *testing.T) {
 	s := space(t, []int{2}, []int{2})
 	for run := range uint64(*orderRuns) {
-		observed := ordersOf(rand.New(rand.NewPCG(run, 1)), segment{9500, [2]float64{0.25, 0.18}, 20}, segment{500, [2]float64{0.1, 0.3}, 2000})
+		observed := ordersOf(rand.New(rand.NewPCG(run, 1)), audience{9500, [2]float64{0.25, 0.18}, 20}, audience{500, [2]float64{0.1, 0.3}, 2000})
 		trained := train(t, s, CMAB, Numeric, observed, Options{Seed: run, Draws: 256})
 		if consumers, firms := trained.Winner(0), trained.Winner(1); consumers != 0 || firms != 1 {
 			t.Errorf("run %d: got variant %d for consumers and %d for firms, want 0 and 1", run, consumers, firms)

@@ -11,6 +11,7 @@ import (
 //
 //	outage     optional: the byte markOutage
 //	off        optional: the byte markSilenceOff
+//	lost       optional: the byte markLost
 //	amendment  optional: the byte markAmendment, then see appendAmendment
 //	original   optional: the byte markOriginal, then see appendOriginal
 //	whole      optional, after an original: the byte markWhole, then its family and its two rows
@@ -50,6 +51,7 @@ const (
 	markWhole      = markTime | 64
 	markOutage     = markTime | 128
 	markSilenceOff = markTime | 128 | 1
+	markLost       = markTime | 32 | 1
 	markAmendment  = markTime | 64 | 1
 	// The flags of an original.
 	originalByContact = 1
@@ -77,6 +79,9 @@ const LevelOutage = 15
 // LevelSilenceOff is the level of the builds that read that an outcome came while no silence was recorded.
 const LevelSilenceOff = 15
 
+// LevelSilenceLost is the level of the builds that read that the silence of an outcome's decision is lost.
+const LevelSilenceLost = 18
+
 // LevelAmendment is the level from which models do not learn the fields that an outcome adds to its decision.
 const LevelAmendment = 16
 
@@ -92,6 +97,9 @@ func AppendOutcome(b []byte, o *decision.Outcome) []byte {
 	}
 	if o.SilenceOff {
 		b = append(b, markSilenceOff)
+	}
+	if o.SilenceLost {
+		b = append(b, markLost)
 	}
 	if o.Amendment != nil {
 		b = appendAmendment(append(b, markAmendment), o.Amendment)
@@ -291,6 +299,10 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 	if silenceOff {
 		flags = r.Byte()
 	}
+	silenceLost := flags == markLost
+	if silenceLost {
+		flags = r.Byte()
+	}
 	var amendment *decision.Amendment
 	if flags == markAmendment {
 		amendment, flags = readAmendment(r), r.Byte()
@@ -326,7 +338,7 @@ func ReadOutcome(r *wire.Reader, o *decision.Outcome) {
 		IdempotencyKey: r.String(), At: r.Varint(),
 		Direction: decision.Direction(flags >> directionShift & directionMask), Joined: flags&flagJoined != 0,
 		Provisional: flags&flagProvisional != 0, Decided: decision.Time(decidedAt), Unassigned: unassigned, Seen: seen, Original: original,
-		OtherChannel: otherChannel, DecidedChannel: channel, InOutage: inOutage, SilenceOff: silenceOff, Amendment: amendment,
+		OtherChannel: otherChannel, DecidedChannel: channel, InOutage: inOutage, SilenceOff: silenceOff, SilenceLost: silenceLost, Amendment: amendment,
 	}
 	if flags&flagValue != 0 {
 		o.HasValue, o.ConversionValue = true, r.Float()

@@ -43,7 +43,7 @@ func TestOutcomeRoundTrip(t *testing.T) {
 	whole := elsewhere
 	whole.Original = &decision.Original{ID: rejoin.Original.ID, Shown: 4, Whole: true, Family: "f", Attributes: full.Attributes, OfferAttributes: full.Context}
 	inOutage := whole
-	inOutage.InOutage, inOutage.SilenceOff = true, true
+	inOutage.InOutage, inOutage.SilenceOff, inOutage.SilenceLost = true, true, true
 	amended := inOutage
 	amended.Amendment = &decision.Amendment{Added: []string{"a", "b"}, AddedToOffer: []string{"c"}, Changed: []string{"hour"}, Replaced: full.Context}
 	for _, want := range []decision.Outcome{full, bare, provisional, counted, timed, unassigned, rejoin, elsewhere, whole, inOutage, amended} {

@@ -107,6 +107,9 @@ type Outcome struct {
 	// SilenceOff: no model of the joined decision's family learned from silence when the outcome came.
 	// So the decisions of that time without an answer are not in the history.
 	SilenceOff bool
+	// SilenceLost: the decision was not found, and had the customer been silent, that would not be recorded,
+	// though its family learns from silence. In a rejoin it describes the Original.
+	SilenceLost bool
 	// Decided is when a joined decision was made whose id does not say that; 0: not known. See DecidedAt.
 	Decided Time
 	// OtherChannel: the joined decision has another channel than the outcome, DecidedChannel. That is
@@ -164,6 +167,7 @@ func (o *Outcome) AsRecorded() Outcome {
 	recorded := Outcome{
 		ID: r.ID, Type: o.Type, Class: r.Class, ByContact: r.ByContact, Shown: r.Shown, At: o.At, CustomerID: o.CustomerID, DecisionID: o.DecisionID, Family: o.Family,
 		ModelID: r.ModelID, OfferID: r.OfferID, CategoryID: r.CategoryID, ChannelID: r.ChannelID, Before: r.Before, Earlier: r.Earlier, ImportID: o.ImportID,
+		SilenceLost: o.SilenceLost,
 	}
 	if r.Whole {
 		recorded.Family, recorded.Attributes, recorded.Context, recorded.OfferAttributes = r.Family, r.Attributes, o.Context, r.OfferAttributes

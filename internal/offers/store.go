@@ -171,11 +171,21 @@ func (e entry) grouped() Counts {
 	return e.Counts
 }
 
+// leftOut reports whether an outcome is in no rate. An answer whose silence is lost would count without
+// the customers who did not answer. After an impression it counts: those customers have impressions too.
+func leftOut(o *decision.Outcome, impression bool) bool {
+	if !o.SilenceLost || o.Joined || impression || o.Answered() {
+		return o.InOutage
+	}
+	id, own := decision.ParseDecisionID(o.DecisionID)
+	return o.Shown == 0 && (o.Before.Impressions == 0 || own && o.Before.LastContactAt < int64(id.Seconds)*1000)
+}
+
 // Record counts an outcome on the day of its contact; now is the time of the log. One of a day that
-// is not stored any more is dropped, and so is one of a decision in an outage.
+// is not stored any more is dropped, and so is one that is left out.
 func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, now decision.Time, level uint8) {
 	e := entryOf(o, impression, level)
-	if e.Counts = e.grouped(); o.InOutage || e.Counts == (Counts{}) && e.doubts == (doubts{}) {
+	if e.Counts = e.grouped(); leftOut(o, impression) || e.Counts == (Counts{}) && e.doubts == (doubts{}) {
 		return
 	}
 	s.count(tenantID, placeOf(o, impression), e, now, level)
@@ -258,7 +268,7 @@ func (s *Store) own(t *tenant, i int) *series {
 // Undo takes an outcome back that was counted. The day stays, also without an outcome. What
 // was moved to the totals since stays there.
 func (s *Store) Undo(tenantID string, o *decision.Outcome, impression bool, level uint8) {
-	if !o.InOutage {
+	if !leftOut(o, impression) {
 		s.uncount(tenantID, placeOf(o, impression), entryOf(o, impression, level))
 	}
 }

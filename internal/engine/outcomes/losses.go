@@ -2,6 +2,7 @@ package outcomes
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -59,6 +60,45 @@ func (s *Outcomes) reportLossesFirst(ctx context.Context) {
 		s.reportLosses(ctx)
 		s.start.tried.Store(true)
 	})
+}
+
+// markLost sets SilenceLost. An answer after its window needs a reported loss for that: it may be of an
+// imported history, which has its noes. So does one with a client's id, which may be of another system.
+func (s *Outcomes) markLost(ctx context.Context, tenantID string, outcomes []Input, now decision.Time) {
+	d := &s.Machine.Directory
+	var losses []loss.Loss
+	read := false
+	for i := range outcomes {
+		o := &outcomes[i].Outcome
+		if o.SilenceLost = false; o.Joined || o.DecisionID == "" || o.Family == "" || !d.SilentFamilies().Has(tenantID, o.Family) {
+			continue
+		}
+		if !read {
+			s.reportLossesFirst(ctx)
+			losses, read = loss.AsOf(machine.Part[*loss.List](d).Of(tenantID), now), true
+			losses = slices.DeleteFunc(losses, func(l loss.Loss) bool { return l.Outage != 0 }) // it loses no silence
+		}
+		if id, own := decision.ParseDecisionID(o.DecisionID); own {
+			window := s.windowOf(tenantID, o)
+			o.SilenceLost = now < decision.Time(id.Seconds)*1000+1000+window || loss.Has(losses, o, window)
+		} else if o.ImportID == "" {
+			o.SilenceLost = loss.Follows(losses, decision.Time(o.At), s.windowOf(tenantID, o))
+		}
+	}
+}
+
+// windowOf returns the reward window of the model that an outcome names, else the longest of its family.
+func (s *Outcomes) windowOf(tenantID string, o *decision.Outcome) (window decision.Time) {
+	d, ids := &s.Machine.Directory, []string{o.ModelID}
+	if o.ModelID == "" {
+		ids = s.marks.modelsOf(d, tenantID, o.Family)
+	}
+	for _, id := range ids {
+		if mr := d.Models().Get(id); mr != nil {
+			window = max(window, d.SilentFamilies().Window(id, mr.Actor.Published().Spec))
+		}
+	}
+	return window
 }
 
 // reportLosses replicates which decisions were lost before the start: those of this node, and those

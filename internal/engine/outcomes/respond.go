@@ -64,6 +64,7 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 		return dst, core.Receipt{}, nil
 	}
 	s.experiments.Reporter.FlushFor(ctx, w.Principal.TenantID, outcomes)
+	s.markLost(ctx, t.ID, outcomes, now)
 	results, receipt, err := s.record(ctx, &w, outcomes, dst[from:], valid)
 	if err != nil {
 		return dst[:from], receipt, err
@@ -143,6 +144,7 @@ func (s *Outcomes) fitLevel(outcomes []machine.OutcomeInput) (level uint8) {
 		o.OtherChannel = stays(o.OtherChannel, command.LevelChannel)
 		o.InOutage = stays(o.InOutage, command.LevelOutage)
 		o.SilenceOff = stays(o.SilenceOff, command.LevelSilenceOff)
+		o.SilenceLost = stays(o.SilenceLost, command.LevelSilenceLost)
 		if !stays(o.Decided != 0, command.LevelDecided) {
 			o.Decided = 0
 		}

@@ -210,6 +210,11 @@ type LateAnswers struct {
 // InDoubt reports whether late answers could change the verdict.
 func (v *VariantResult) InDoubt() bool { return v.Late != nil && v.Late.Warning }
 
+// ValueInDoubt reports whether uncounted values could change the verdict on value.
+func (v *VariantResult) ValueInDoubt() bool {
+	return v.Value != nil && v.Value.Uncounted != nil && v.Value.Uncounted.Warning
+}
+
 // Verdict compares a challenger with the champion in a few words. Where the experiment has values, it
 // is "better" or "worse" only if rate and value both show that.
 func (v *VariantResult) Verdict() string {
@@ -228,6 +233,8 @@ func (v *VariantResult) Verdict() string {
 		return "its days put it in doubt"
 	case v.Value != nil && v.Value.Missing:
 		return ofRate + ", values are missing"
+	case v.ValueInDoubt():
+		return ofRate + ", uncounted values put its value in doubt"
 	case v.Value == nil || v.Value.Anytime.Direction() == rate:
 		return [...]string{"no difference yet", "better", "worse"}[rate]
 	}
@@ -253,6 +260,18 @@ type VariantValue struct {
 	Anytime *Anytime `json:"anytime,omitempty"`
 	// Missing says that this variant or the champion has successes, but no value. Anytime is nil then.
 	Missing bool `json:"missing,omitempty"`
+	// Uncounted is nil unless some variant has such values.
+	Uncounted *UncountedValues `json:"uncounted,omitempty"`
+}
+
+// UncountedValues are not in a variant's mean: those of further successes of one type
+// for a decision, which may be retries, and values below 0 of outcomes that are no successes.
+type UncountedValues struct {
+	Sum  float64 `json:"sum"`
+	Mean float64 `json:"mean"` // the variant's mean value with them and the late answers
+	// Warning says that they could change the comparison with the champion. The value is then not
+	// decided, and the variant is not promoted.
+	Warning bool `json:"warning"`
 }
 
 // ShadowResults compare the scores that an experiment's models gave to the same

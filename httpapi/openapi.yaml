@@ -7345,6 +7345,15 @@ components:
         uplift: {type: number, format: double, description: of the mean over the champion's}
         missing: {type: boolean, description: "this variant or the champion has positive samples, but no value. There is no anytime then; absent: false"}
         anytime: {$ref: "#/components/schemas/AnytimeComparison"}
+        uncounted: {$ref: "#/components/schemas/UncountedValues"}
+    UncountedValues:
+      type: object
+      description: "values that are not in the mean: those of further successes of one type for a decision, which may be retries, and values below 0 of outcomes that are no successes. Absent unless some variant has one. A verdict must hold with and without them"
+      required: [sum, mean, warning]
+      properties:
+        sum: {type: number, format: double}
+        mean: {type: number, format: double, description: the variant's mean value with them and the late answers}
+        warning: {type: boolean, description: "they could change the comparison with the champion. The value is then not decided, and the variant is not promoted"}
     SampleRatio:
       type: object
       description: "sample ratio mismatch, by a χ² test against the split: srm of the customers assigned, answers of the samples"

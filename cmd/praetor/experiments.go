@@ -168,6 +168,9 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 	if err := printTable(w, titles[:columns], rows); err != nil {
 		return err
 	}
+	if err := printUncounted(w, r.Variants); err != nil {
+		return err
+	}
 	if err := printLate(w, r.Variants); err != nil {
 		return err
 	}
@@ -246,4 +249,18 @@ func printLate(w io.Writer, variants []api.VariantResult) error {
 		fmt.Fprintln(w, "they COULD CHANGE the verdict: make the reward window longer, and start a new experiment")
 	}
 	return err
+}
+
+func printUncounted(w io.Writer, variants []api.VariantResult) error {
+	var rows [][]string
+	for _, v := range variants {
+		if v.Value != nil && v.Value.Uncounted != nil {
+			rows = append(rows, []string{v.Variant, fmt.Sprintf("%.2f", v.Value.Uncounted.Sum), figure(&v.Value.Uncounted.Mean)})
+		}
+	}
+	if rows == nil {
+		return nil
+	}
+	fmt.Fprintln(w, "\nuncounted values (further purchases of a decision, refunds or retries), which are not in the means above:")
+	return printTable(w, []string{"VARIANT", "SUM", "MEAN VALUE WITH THEM"}, rows)
 }

@@ -104,3 +104,14 @@ func TestResultsShowNoFiguresOfMissingShadowScores(t *testing.T) {
 		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }
+
+func TestResultsShowUncountedValues(t *testing.T) {
+	var out strings.Builder
+	v := api.VariantResult{Variant: "next", Value: &api.VariantValue{Uncounted: &api.UncountedValues{Sum: -300, Mean: 7.5, Warning: true}}}
+	err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Variants: []api.VariantResult{v}})
+	for _, want := range []string{"uncounted values put its value in doubt", "next -300.00 7.5000"} {
+		if got := strings.Join(strings.Fields(out.String()), " "); err != nil || !strings.Contains(got, want) {
+			t.Errorf("got %q, %v, want %q", got, err, want)
+		}
+	}
+}

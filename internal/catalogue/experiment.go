@@ -474,6 +474,7 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 	if t == nil || o.Provisional || o.Lost() {
 		return
 	}
+	money := c.mayBeMoney(o) && (o.Joined || !o.Answered()) // CountLate has the others
 	decided, known := o.DecidedAt()
 	switch {
 	case known:
@@ -487,7 +488,7 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 			continue
 		}
 		x.clientIDs = x.clientIDs || o.Decided != 0 && c.settings.Level >= levelLate && x.Uses(o.ModelID)
-		if !labels && !earns || x.forgot(o) {
+		if !labels && !earns && !money || x.forgot(o) {
 			continue
 		}
 		if i, hash := x.placeOf(o, c.settings.Level); i >= 0 && x.began(decided, now, c.settings.Level) && x.recount.counts(hash, decided, known, window) {
@@ -497,6 +498,8 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 			}
 			if earns {
 				tally.AddValue(hash, o.ConversionValue, int64(decided), int64(window), int64(now))
+			} else if money {
+				tally.AddUncounted(hash, o.ConversionValue, int64(decided), int64(window), int64(now))
 			}
 		}
 	}

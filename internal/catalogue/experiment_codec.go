@@ -42,6 +42,8 @@ type experimentDocument struct {
 	Imports    []byte        `json:"imports,omitempty"` // of the tallies, if they count some apart
 	ClientIDs  bool          `json:"clientIds,omitempty"`
 
+	Uncounted []byte `json:"uncounted,omitempty"` // of the tallies, if one has values that do not count
+
 	RecountedAt decision.Time `json:"recountedAt,omitempty"`
 
 	Decisions []experiment.Decisions `json:"decisions,omitempty"` // of the tallies, if one has any
@@ -75,8 +77,8 @@ func (x *experimentRecord) capture() capturedExperiment {
 		TenantID: x.tenantID, Experiment: x.Experiment, Sequence: x.sequence, Revision: x.revision, Crowned: x.crowned,
 		Keys: x.keys, Earlier: x.earlier, Unkept: x.overflow, From: x.from, ClientIDs: x.clientIDs,
 	}
-	var tallies, values, late, imports []byte
-	valued, anyLate, imported := false, false, false
+	var tallies, values, late, imports, uncounted []byte
+	valued, anyLate, imported, anyUncounted := false, false, false, false
 	for _, t := range x.tallies {
 		d.Variants, tallies, d.Open = append(d.Variants, t.variant), t.Append(tallies), t.AppendOpen(d.Open)
 		var has bool
@@ -85,9 +87,14 @@ func (x *experimentRecord) capture() capturedExperiment {
 		late, has = t.AppendLate(late)
 		anyLate = anyLate || has
 		imports, imported = t.AppendImports(imports) // all have the same
+		uncounted, has = t.AppendUncounted(uncounted)
+		anyUncounted = anyUncounted || has
 	}
 	if imported {
 		d.Imports = imports
+	}
+	if anyUncounted {
+		d.Uncounted = uncounted
 	}
 	if anyLate {
 		d.Late = late
@@ -178,7 +185,7 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 		tallies = append(tallies, tally{variant: variant, Tally: experiment.ReadTally(r)})
 	}
 	if err := cmp.Or(readEach(tallies, d.Open, tally.ReadOpen), readEach(tallies, d.Values, tally.ReadValues), readEach(tallies, d.Late, tally.ReadLate),
-		readEach(tallies, d.Imports, tally.ReadImports)); err != nil {
+		readEach(tallies, d.Imports, tally.ReadImports), readEach(tallies, d.Uncounted, tally.ReadUncounted)); err != nil {
 		return fmt.Errorf("experiment %q: %w", d.Experiment.ID, err)
 	}
 	keeps, customers := experiment.ReadKeeps(r), experiment.ReadCustomers(r)

@@ -22,12 +22,14 @@ type Unjoined struct {
 // model's decisions, and whether their silence is recorded.
 func (u Unjoined) CountLate(c *Catalogue, tenantID string, windowOf func(modelID string) (decision.Time, bool)) (modelID string) {
 	t := c.tenants[tenantID]
-	if t == nil || c.settings.Level < levelLate || u.Class == decision.Neutral {
+	if t == nil || c.settings.Level < levelLate || u.Class == decision.Neutral && !c.mayBeMoney(u.Outcome) {
 		return ""
 	}
-	l := experiment.Late{Positive: u.Class == decision.Positive, Label: !slices.ContainsFunc(u.Earlier, isReported)}
+	l := experiment.Late{Positive: u.Class == decision.Positive, Label: u.Class != decision.Neutral && !slices.ContainsFunc(u.Earlier, isReported)}
 	if l.Positive && u.HasValue && !u.Follows([]string{u.Type}) { // a second one may be a retry
 		l.Value = u.ConversionValue
+	} else if c.mayBeMoney(u.Outcome) {
+		l.Uncounted = u.ConversionValue
 	}
 	modelID = t.decider(u.Outcome)
 	for _, x := range t.active {

@@ -14,3 +14,12 @@ func (c *Catalogue) earns(o *decision.Outcome) bool {
 	}
 	return !o.Answered() || o.Joined && !o.Follows([]string{o.Type, decision.NoResponse})
 }
+
+// levelUncounted is the level of the log from which experiments sum the values that do not count.
+const levelUncounted = 18
+
+// mayBeMoney reports whether an outcome has the value of a purchase or of a refund, unless it is a retry.
+// A value above 0 without a success is only the offer's price.
+func (c *Catalogue) mayBeMoney(o *decision.Outcome) bool {
+	return c.settings.Level >= levelUncounted && o.HasValue && (o.Class == decision.Positive || o.ConversionValue < 0)
+}

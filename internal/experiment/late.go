@@ -13,10 +13,11 @@ import (
 // have not had the time for theirs, so late answers favour quick variants too. They can only put a
 // verdict in doubt.
 type Late struct {
-	Label    bool // within the window it would have been the label of its decision
-	Positive bool
-	Silent   bool // the decision is a sample already, by its silence
-	Value    float64
+	Label     bool // within the window it would have been the label of its decision
+	Positive  bool
+	Silent    bool // the decision is a sample already, by its silence
+	Value     float64
+	Uncounted float64 // see AddUncounted
 }
 
 // lateOutcomes are the late answers of a variant.
@@ -42,6 +43,9 @@ func (t *Tally) AddLate(customer uint64, l Late) {
 	}
 	if v := bounded(l.Value); v != 0 {
 		t.late.added.addValue(i, v)
+	}
+	if v := bounded(l.Uncounted); v != 0 {
+		t.late.added.addUncounted(i, v)
 	}
 }
 
@@ -74,14 +78,19 @@ type lateCount struct {
 	only               Count // the samples of with, but only the late successes and values
 }
 
-// countLate adds the late answers to the counts of the samples, if a variant has one.
-func countLate(counts []Count, samples []groups, tallies []*Tally) {
+// lateOf returns a copy of the late answers.
+func lateOf(tallies []*Tally) []lateOutcomes {
 	late := make([]lateOutcomes, len(tallies))
 	for i, t := range tallies {
 		t.mu.Lock()
 		late[i] = lateOutcomes{t.late.added.clone(), t.late.turned.clone()}
 		t.mu.Unlock()
 	}
+	return late
+}
+
+// countLate adds the late answers to the counts of the samples, if a variant has one.
+func countLate(counts []Count, samples []groups, late []lateOutcomes) {
 	if !slices.ContainsFunc(late, func(l lateOutcomes) bool { return l.any() }) {
 		return
 	}
@@ -153,6 +162,10 @@ func (p *Plan) doubt(results *Results, counts []Count) {
 		if w.Value == nil || w.Value.Anytime == nil {
 			if v.Value == nil && w.Value != nil && w.Value.Missing && v.Anytime.Conclusive { // all values are late, and one of the two has none
 				v.Late.Warning = true
+			}
+			if v.Value != nil && v.Value.Anytime.Direction() != 0 { // all is refunded
+				v.Late.Warning = true
+				undecide(v.Value.Anytime)
 			}
 			continue
 		}

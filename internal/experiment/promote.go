@@ -86,6 +86,9 @@ func (d *Definition) holds(r *Results, v *VariantResult, s *PromotionInput) (h h
 		if earnsMore(other) && merit(other) > merit(v) {
 			return h.and("other_challenger", "%s earns %.4g for each sample, and this one %.4g; if that one is held back, promote one of them yourself", other.Variant, merit(other), merit(v))
 		}
+		if mayEarnMore(other, v) {
+			return h.and("other_challenger", "%s earns more than this one with the uncounted values; if that stays, promote one of them yourself", other.Variant)
+		}
 	}
 	return h
 }
@@ -116,6 +119,8 @@ func verdictHolds(h holds, r *Results, v *VariantResult) holds {
 		return h.and("degraded", "without the degraded decisions of an endpoint, its rate may be less than 5 %% above the champion's")
 	case v.Value != nil && v.Value.Missing:
 		return h.and("value", "one variant has no conversion values; send them with all successes or with none")
+	case v.ValueInDoubt():
+		return h.and("value", "uncounted values, such as further purchases or refunds, could change what it earns against the champion; if that stays, compare the means with them and decide yourself")
 	case !earnsMore(v):
 		return h.and("value", "its rate is higher, but it is not shown to earn more")
 	}

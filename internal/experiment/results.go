@@ -33,7 +33,8 @@ type Count struct {
 	dispersion, positiveDispersion float64
 	wholeEffect                    float64 // the design effect with the excess
 	earned                         earnings
-	late                           *lateCount // nil unless a variant has a late answer
+	late                           *lateCount       // nil unless a variant has a late answer
+	uncounted                      *uncountedValues // nil unless a variant has one
 }
 
 // effect returns the design effect: the factor between the variance of the rate and
@@ -73,7 +74,7 @@ func (p *Plan) Evaluate(counts []Count) Results {
 	level := alpha / float64(max(len(p.Variants)-2, 1))
 	results := Results{Variants: make([]VariantResult, 0, len(counts)), MixedSplits: p.Mixed, level: level, dispersion: 1}
 	assigned, shares := make([]uint64, len(counts)), make([]float64, len(counts))
-	valued := slices.ContainsFunc(counts, Count.valued)
+	valued := slices.ContainsFunc(counts, Count.valued) || base.uncounted != nil && base.uncounted.inTime
 	for i, c := range counts {
 		v := &p.Variants[i]
 		assigned[i], shares[i] = c.Assigned, float64(v.stable)
@@ -117,6 +118,9 @@ func (p *Plan) Evaluate(counts []Count) Results {
 		p.doubt(&results, counts)
 	}
 	results.allowForDegraded()
+	if base.uncounted != nil {
+		p.allowForUncounted(&results, counts)
+	}
 	return results
 }
 

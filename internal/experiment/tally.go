@@ -40,14 +40,15 @@ type openOutcomes struct {
 type groups struct {
 	samples, positives uint64
 	// Sums over the groups of n² and x², of n outcomes and x positive ones.
-	nn, xx uint64
-	by     *[tallyGroups]tallyGroup // nil before the first outcome
-	values *groupValues             // nil before the first conversion value
+	nn, xx    uint64
+	by        *[tallyGroups]tallyGroup // nil before the first outcome
+	values    *groupValues             // nil before the first conversion value
+	uncounted *groupValues             // nil before the first value of AddUncounted
 }
 
 type tallyGroup struct{ n, x uint32 }
 
-// tallyGroups bounds the memory of a tally, 8 KiB and as much for values, and the error of the design
+// tallyGroups bounds the memory of a tally, 8 KiB and as much for each kind of values, and the error of the design
 // effect, √(2/1024) = 0.044 for independent outcomes.
 const tallyGroups = 1024
 
@@ -137,6 +138,11 @@ func (g *groups) merge(other *groups) {
 			g.addValue(i, v)
 		}
 	}
+	if other.uncounted != nil {
+		for i, v := range other.uncounted {
+			g.addUncounted(i, v)
+		}
+	}
 	if other.by == nil {
 		return
 	}
@@ -159,7 +165,9 @@ func Counts(now int64, tallies ...*Tally) []Count {
 	for i := range counts {
 		counts[i].Open = open[i]
 	}
-	countLate(counts, all, whole)
+	late := lateOf(whole)
+	countLate(counts, all, late)
+	countUncounted(counts, all, late)
 	return counts
 }
 
@@ -217,6 +225,10 @@ func (g groups) clone() groups {
 	if g.values != nil {
 		own := *g.values
 		g.values = &own
+	}
+	if g.uncounted != nil {
+		own := *g.uncounted
+		g.uncounted = &own
 	}
 	return g
 }

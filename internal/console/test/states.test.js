@@ -298,6 +298,15 @@ state("a test names the decisions that an endpoint did not make", async ({ page,
   assert.doesNotMatch(text, /Make New the champion/);
 });
 
+state("a test shows its uncounted values", async ({ page, api, says }) => {
+  const { id } = await experiment(api, { Old: 10, New: 40 }, 300), json = await api("GET", `v1/experiments/${id}/results?by=day`);
+  json.variants[0].value = { mean: 10, uplift: 0, uncounted: { sum: 0, mean: 10, warning: false } };
+  json.variants[1].value = { mean: 40, uplift: 30, anytime: { lower: -9, upper: 40, pValue: 1, conclusive: false }, uncounted: { sum: -9900, mean: 7, warning: true } };
+  await page.route(`**/${id}/results*`, (r) => r.fulfill({ json }));
+  const text = await says(`tests/${id}`, /New is accepted more; uncounted values put what it earns in doubt/, /it is 7\S* against 10/, /7\S* with uncounted/);
+  assert.doesNotMatch(text, /Make New the champion/);
+});
+
 state("a harmful challenger next to an equal one needs somebody", async ({ page, api, says }) => {
   const { id, ids } = await experiment(api, { Old: 25, Bad: 5, Same: 25 }, 700);
   await api("POST", "v1/respond", { customerId: "one", offerId: "rare", outcome: "dismiss" });

@@ -100,7 +100,7 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
               <td class="n strong">{v.samples ? pct(v.rate) : "–"}</td>
               <td class="chart">{v.samples > 0 && <Interval value={v.rate} lower={v.ciLower} upper={v.ciUpper} max={max} tone={trusted && a.conclusive && !champion ? (a.lower > 0 ? "more" : "less") : ""} />}<span class="sr">{pct(v.ciLower)} to {pct(v.ciUpper)}</span></td>
               <td class="n">{champion || !v.samples ? "" : a.lower <= -1 && a.upper >= 1 ? "–" : `${points(a.lower)} to ${points(a.upper)}`}</td>
-              {valued && <td class="n strong">{v.samples ? amount(v.value.mean) : "–"}</td>}
+              {valued && <td class="n strong">{v.samples ? amount(v.value.mean) : "–"}{v.samples > 0 && v.value.uncounted && <small><br />{amount(v.value.uncounted.mean)} with uncounted</small>}</td>}
               {valued && <td class="n">{v.value.anytime && [v.value.anytime.lower, v.value.anytime.upper].map((end) => (end > 0 ? "+" : "") + amount(end)).join(" to ")}</td>}
               {late && <td class="n">{v.late && <span>{num(v.late.positives)} <small>with them {pct(v.late.rate)}{v.late.mean !== 0 && `, value ${amount(v.late.mean)}`}</small></span>}</td>}
               <td class="quiet">{champion || v.variant === "__holdout__" ? "" : !trusted ? "no, it cannot be compared" : v.late?.warning ? "no, late answers could change it" : v.resetAt && !a.conclusive ? "no, it or the champion was reset or replaced" : v.degradedWarning ? "no, an endpoint failed" : v.daysWarning ? "no, some days put it in doubt" : disagreement(v) ? `it ${disagreement(v)}` : a.conclusive ? `yes, ${a.lower > 0 ? "better" : "worse"}` : v.insufficientData || fewOfChampion ? "no, both need 100 answers" : "no, it may be chance"}</td>
@@ -110,6 +110,7 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
       </table>
       {!valued && !results.variants.some((v: any) => v.late?.value) && <p class="quiet">A click is a yes here, just like a purchase. If yeses differ in value, a variant with fewer yeses may earn more. Send a conversionValue with each yes to compare that.</p>}
       {withoutValues(results, names) && <p class="quiet">{withoutValues(results, names)}</p>}
+      {results.variants.some((v: any) => v.value?.uncounted) && <p class="quiet">Uncounted values are further purchases of one decision, refunds or retries. A verdict must hold with and without them.</p>}
       {degraded(results, names) && <p class="quiet">{degraded(results, names)} Their answers count, and the ranges to the champion are wider for it.</p>}
       {late && <p class="quiet">Late answers came after the reward window. They are in no other column, and more may still come.</p>}
       {results.variants.some((v: any) => v.excess > 0) && <p class="quiet">Answers are left out where a few customers answer far more often than the others, so that they do not decide the test. The figures by day have all answers.</p>}

@@ -50,8 +50,10 @@ const agreed = (v: any): number => (!v.late?.warning && (!v.value || direction(v
 /** What rate and value show if that is not the same, else nothing. */
 export function disagreement(v: any): string {
   const rate = direction(v.anytime), value = direction(v.value?.anytime);
-  if (!v.value || rate === value || v.late?.warning) return "";
+  const doubted = v.value?.uncounted?.warning;
+  if (!v.value || (rate === value && !doubted) || v.late?.warning) return "";
   const accepted = `is accepted ${rate > 0 ? "more" : "less"}`, earns = `earns ${value > 0 ? "more" : "less"}`;
+  if (doubted) return `${rate ? accepted : "is not decided"}; uncounted values put what it earns in doubt`;
   return !value ? `${accepted}; what it earns is not decided` : rate ? `${earns}, but ${accepted}` : `${earns}; its rate is not decided`;
 }
 
@@ -134,7 +136,8 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   const [won, ...also] = challengers.filter((v: any) => agreed(v) > 0).sort((a: any, b: any) => (champion?.value ? b.value.mean - a.value.mean : b.rate - a.rate));
   const lost = challengers.filter((v: any) => agreed(v) < 0);
   const mixed = challengers.filter(disagreement).sort((a: any, b: any) => b.value.mean - a.value.mean);
-  const earned = (vs: any[]): string => (vs.some((v) => v.value?.missing) ? ` ${withoutValues(r, names)}` : champion?.value ? ` An answer earns ${list(vs.map((v) => amount(v.value.mean)))} against the champion's ${amount(champion.value.mean)}.` : "");
+  const uncounted = (vs: any[]): string => (champion.value.uncounted ? ` With the uncounted values, such as further purchases or refunds, it is ${list(vs.map((v) => amount(v.value.uncounted.mean)))} against ${amount(champion.value.uncounted.mean)}.` : "");
+  const earned = (vs: any[]): string => (vs.some((v) => v.value?.missing) ? ` ${withoutValues(r, names)}` : champion?.value ? ` An answer earns ${list(vs.map((v) => amount(v.value.mean)))} against the champion's ${amount(champion.value.mean)}.${uncounted(vs)}` : "");
   const figures = (v: any): string => `${pct(v.rate)} accepted${v.value ? `, earns ${amount(v.value.mean)}` : ""}`;
   const choose = " Decide by what matters to you. The page of a model has “Make champion”.";
   const yesesOnly = champion?.value ? "" : " This counts yeses, not what they are worth.";
@@ -188,7 +191,7 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
     return {
       answer: `${name(v)} ${disagreement(v)}`, decided: shown !== 0, earner: shown > 0 ? v : undefined, broken: v.value.missing && !over,
       harmful: lost.length > 0 || mixed.some((m: any) => (direction(m.value.anytime) || direction(m.anytime)) < 0),
-      text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? choose : v.value.missing ? " Send them with all variants, and start a new test." : " Let it run if the value matters to you."),
+      text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? choose : v.value.missing ? " Send them with all variants, and start a new test." : v.value.uncounted?.warning ? " If this stays, decide by these figures, unless they come from retries." : " Let it run if the value matters to you."),
     };
   }
   if (allLost) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + earned(lost) + yesesOnly, decided: true, winner: champion };

@@ -135,6 +135,11 @@ type VariantResult struct {
 	// DegradedWarning says that there is no verdict, and that degraded decisions of this variant or the
 	// champion could explain or hide a difference.
 	DegradedWarning bool `json:"degradedWarning,omitempty"`
+	// SharedLearning is a warning with its remedy, for people. It is empty unless the variant is a
+	// context-free bandit that also learns from a variant that can choose by customer.
+	SharedLearning string `json:"sharedLearning,omitempty"`
+	// SharedLearningWarning says that this challenger's comparison with the champion goes against such a bandit.
+	SharedLearningWarning bool `json:"sharedLearningWarning,omitempty"`
 	// HeldBack says why autoPromote does not promote this challenger now. It is empty without
 	// autoPromote, after the end, and for a winner whose promotion is due.
 	HeldBack []PromotionHold `json:"heldBack,omitempty"`
@@ -218,6 +223,13 @@ func (v *VariantResult) ValueInDoubt() bool {
 // Verdict compares a challenger with the champion in a few words. Where the experiment has values, it
 // is "better" or "worse" only if rate and value both show that.
 func (v *VariantResult) Verdict() string {
+	if v.SharedLearningWarning {
+		return v.verdict() + ", but the bandit may be misled"
+	}
+	return v.verdict()
+}
+
+func (v *VariantResult) verdict() string {
 	rate := v.Anytime.Direction()
 	ofRate := [...]string{"rate not decided", "higher rate", "lower rate"}[rate]
 	switch {

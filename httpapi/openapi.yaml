@@ -7289,6 +7289,8 @@ components:
         resetAt: {type: string, format: date-time, description: "when this variant's model, or the champion, was last reset, restored or replaced by hand, if most of that model's samples are of that day or before. `anytime` is then not conclusive, unless the experiment had ended; absent otherwise"}
         endpoint: {$ref: "#/components/schemas/EndpointDecisions"}
         degradedWarning: {type: boolean, description: "true if there is no verdict, and 1 % or more of the samples of this variant and the champion may be of degraded decisions. These could explain or hide a difference; absent otherwise"}
+        sharedLearning: {type: string, description: "a warning with its remedy, if this variant is a thompson_bandit or epsilon_greedy that also learns from a variant that can choose by customer. It may do worse than it does alone, so autoPromote promotes no other variant; absent otherwise"}
+        sharedLearningWarning: {type: boolean, description: "true if this challenger's comparison with the champion, by rate or value, goes against a variant with `sharedLearning`. `anytime` is unchanged; absent otherwise"}
         heldBack:
           type: array
           description: "why autoPromote does not promote this challenger now; absent without autoPromote, after the end, and for a winner whose promotion is due"
@@ -7304,7 +7306,7 @@ components:
       type: object
       required: [reason, message]
       properties:
-        reason: {type: string, enum: [refused, not_active, too_early, split, reset, degraded, late_answers, days, undecided, lower_rate, small_uplift, value, auc, other_challenger]}
+        reason: {type: string, enum: [refused, not_active, too_early, split, reset, degraded, late_answers, days, undecided, lower_rate, small_uplift, value, auc, other_challenger, shared_learning]}
         message: {type: string, description: "the same in plain words, with its figures"}
     DaysWarning:
       type: object

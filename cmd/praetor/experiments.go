@@ -183,6 +183,9 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 		if v.DaysWarning != nil {
 			fmt.Fprintf(w, "\ndays         %s\n", v.DaysWarning)
 		}
+		if v.SharedLearning != "" {
+			fmt.Fprintf(w, "\nlearning     %s: %s\n", v.Variant, v.SharedLearning)
+		}
 		for _, h := range v.HeldBack {
 			fmt.Fprintf(w, "\nnot promoted %s: %s\n", v.Variant, h.Message)
 		}

@@ -95,6 +95,14 @@ func TestResultsNameDegradedDecisions(t *testing.T) {
 	}
 }
 
+func TestResultsWarnOfSharedLearning(t *testing.T) {
+	var out strings.Builder
+	err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Variants: []api.VariantResult{{Variant: "next", SharedLearning: "the remedy"}}})
+	if want := "next: the remedy"; err != nil || !strings.Contains(out.String(), want) {
+		t.Errorf("got %q, %v, want %q", out.String(), err, want)
+	}
+}
+
 // An external_endpoint gives no shadow scores, so nothing can be compared with it.
 func TestResultsShowNoFiguresOfMissingShadowScores(t *testing.T) {
 	var out strings.Builder

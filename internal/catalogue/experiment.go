@@ -80,6 +80,7 @@ type experimentRecord struct {
 	plan      *experiment.Plan
 	recount   *recount // nil before the first change of the split
 	clientIDs bool     // an outcome was joined to a decision of its models by a client's id
+	shared    sharedLearning
 }
 
 // formerSplit is a split that another one has replaced.
@@ -575,11 +576,13 @@ func (x *experimentRecord) variantOf(o *decision.Outcome, a experiment.Assignmen
 
 // Results evaluates an experiment as of the time at.
 func (c *Catalogue) Results(tenantID, id string, at decision.Time) (*Experiment, experiment.Results, error) {
-	_, x, err := c.findExperiment(tenantID, id)
+	t, x, err := c.findExperiment(tenantID, id)
 	if err != nil {
 		return nil, experiment.Results{}, err
 	}
-	return x.Experiment, x.results(at), nil
+	r := x.results(at)
+	r.WarnOfSharedLearning(t.sharingBandits(x))
+	return x.Experiment, r, nil
 }
 
 func (x *experimentRecord) results(at decision.Time) experiment.Results {

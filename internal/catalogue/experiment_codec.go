@@ -46,6 +46,8 @@ type experimentDocument struct {
 
 	RecountedAt decision.Time `json:"recountedAt,omitempty"`
 
+	Shared sharedLearning `json:"sharedLearning,omitzero"`
+
 	Decisions []experiment.Decisions `json:"decisions,omitempty"` // of the tallies, if one has any
 }
 
@@ -74,7 +76,7 @@ func (c *Catalogue) CaptureExperiments() ExperimentsCapture {
 
 func (x *experimentRecord) capture() capturedExperiment {
 	d := experimentDocument{
-		TenantID: x.tenantID, Experiment: x.Experiment, Sequence: x.sequence, Revision: x.revision, Crowned: x.crowned,
+		TenantID: x.tenantID, Experiment: x.Experiment, Sequence: x.sequence, Revision: x.revision, Crowned: x.crowned, Shared: x.shared,
 		Keys: x.keys, Earlier: x.earlier, Unkept: x.overflow, From: x.from, ClientIDs: x.clientIDs,
 	}
 	var tallies, values, late, imports, uncounted []byte
@@ -216,7 +218,7 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 	x := &experimentRecord{
 		Experiment: d.Experiment, tenantID: d.TenantID, sequence: d.Sequence, revision: d.Revision, crowned: d.Crowned,
 		keys: d.Keys, earlier: d.Earlier, overflow: d.Unkept, sticky: sticky, customers: customers, tallies: tallies, from: d.From,
-		clientIDs: d.ClientIDs,
+		clientIDs: d.ClientIDs, shared: d.Shared,
 	}
 	if x.running() && t.lacks(&x.Definition) {
 		return fmt.Errorf("experiment %q is %s without all its models", x.ID, x.Status)

@@ -290,6 +290,7 @@ func (c *Catalogue) UpdateModel(tenantID, id string, f *ModelFields, by string, 
 	if c.settings.Level >= levelReplaced && f.replaces(&old.Model) {
 		m.Replaced = at
 	}
+	t.storeSharedLearning(id, c.settings.Level)
 	t.models[id] = m
 	return m, nil
 }
@@ -318,6 +319,7 @@ func (c *Catalogue) DeleteModel(tenantID, id, by string, at decision.Time) (*Mod
 	if err != nil {
 		return nil, err
 	}
+	t.storeSharedLearning(id, c.settings.Level)
 	delete(t.models, id)
 	delete(t.modelKeys, m.Key)
 	delete(t.decisionLogs, DecisionLogOf{ModelID: id})

@@ -79,6 +79,7 @@ func (d *Definition) holds(r *Results, v *VariantResult, s *PromotionInput) (h h
 	if r.SRM.Warning {
 		h = h.and("split", "the customers are not divided as planned; find the cause, then start a new experiment")
 	}
+	h = learningHolds(h, r, v)
 	if h = d.aucHolds(verdictHolds(h, r, v), v, s); len(h) > 0 || v.Value == nil {
 		return h
 	}

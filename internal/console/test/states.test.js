@@ -256,7 +256,7 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
 async function experiment(api, rates, answers, values = [], startedAt, promoted = true, modelType = "scorecard") {
   const ids = [];
   for (const name of Object.keys(rates)) {
-    const { id } = await api("POST", "v1/algorithm-models", { key: name.toLowerCase(), name, family: "cards", modelType });
+    const { id } = await api("POST", "v1/algorithm-models", { key: name.toLowerCase(), name, family: "cards", modelType: name === "Bandit" ? "thompson_bandit" : modelType });
     for (const status of ids.length || !promoted ? ["challenger"] : ["challenger", "champion"]) await api("POST", `v1/models/${id}/registry`, { status });
     ids.push(id);
   }
@@ -305,6 +305,17 @@ state("a test shows its uncounted values", async ({ page, api, says }) => {
   await page.route(`**/${id}/results*`, (r) => r.fulfill({ json }));
   const text = await says(`tests/${id}`, /New is accepted more; uncounted values put what it earns in doubt/, /it is 7\S* against 10/, /7\S* with uncounted/);
   assert.doesNotMatch(text, /Make New the champion/);
+});
+
+state("a bandit that learns from its rival is named from the start", async ({ api, says }) => {
+  const { id } = await experiment(api, { Bandit: 0, New: 0 }, 0);
+  await says(`tests/${id}`, /Not decided yet/, /modelIdOnly of Bandit/);
+});
+
+state("a bandit that learns from its rival has not lost", async ({ api, says }) => {
+  const { id } = await experiment(api, { Bandit: 10, New: 40 }, 300);
+  const text = await says(`tests/${id}`, /New is ahead, but the test may be unfair to Bandit/, /modelIdOnly of Bandit/, /the bandit may be misled/);
+  assert.doesNotMatch(text, /you may stop|Make New the champion/);
 });
 
 state("a harmful challenger next to an equal one needs somebody", async ({ page, api, says }) => {

@@ -139,7 +139,8 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
 /** What a test says against promoting a model. Its verdict may be about another one. */
 function objection(test: any, results: any, modelId: string): string {
   const winner = conclusion(test, results, new Map()).winner;
-  return against(test, results, modelId) || (winner && winner.modelId !== modelId ? "is not the winner of its test" : "");
+  const unfair = results.variants.some((v: any) => v.sharedLearning && v.modelId !== modelId);
+  return against(test, results, modelId) || (winner && winner.modelId !== modelId ? "is not the winner of its test" : unfair ? "was compared with a bandit in a test that may be unfair to the bandit" : "");
 }
 
 /** The verdict of a test. The share of yes alone misses values and late answers. */

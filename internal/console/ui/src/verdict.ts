@@ -2,6 +2,7 @@
 // looks, so a verdict does not flicker and may be acted on at any time.
 import { useGet } from "./api";
 import { amount, day, days, field, list, num, pct, plural, points, signed } from "./format";
+import { withSharedLearning } from "./shared-learning";
 import { liftRange, sure } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
@@ -75,6 +76,7 @@ export function against(e: any, r: any, modelId: string): string {
   if (!v) return "";
   if (v.resetAt && agreed(v) >= 0) return `${byChampion(r, v) ? "was compared with a champion that " : ""}was reset or replaced on ${day(v.resetAt)}, after most answers of its test`;
   if (v.daysWarning?.rival.variant === v.variant) return `is behind in its ${isOpen(e) ? "" : "last "}test, but some days put that in doubt`;
+  if (v.sharedLearningWarning && v.sharedLearning && agreed(v) < 0) return "is behind in a test that may be unfair to it";
   if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
   return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
 }
@@ -118,7 +120,7 @@ const quietDays = 3;
 
 /** A verdict allows for missing answers as far as totals and days show them. A better variant may also have more answers, so it stands. */
 export function conclusion(e: any, r: any, names: Map<string, string>): Conclusion {
-  const said = verdictOf(e, r, names);
+  const said = withSharedLearning(verdictOf(e, r, names), r, names, isOpen(e));
   if (!r.answers?.warning || !(said.decided || said.harmful)) return said;
   return { ...said, text: `${said.text} One variant has more than its share of the answers. More yeses can cause that. Before you act, check that no answers get lost.` };
 }

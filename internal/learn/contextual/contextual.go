@@ -246,7 +246,7 @@ func (l *Learner) room(other *encoder) int {
 
 // Bytes implements learn.Sizer.
 func (l *Learner) Bytes() int {
-	const weight, row, input, column = 44, 160, 400, 64
+	const weight, row, input, column = 48, 160, 400, 64
 	if l.offerWeights == 0 && l.offers.Len() > 0 {
 		for _, c := range l.offers.Owned() {
 			l.offerWeights += len(c.State.w)

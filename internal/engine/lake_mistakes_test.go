@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"os"
 	"path"
 	"path/filepath"
@@ -360,5 +361,36 @@ func TestOldDaysInANewLakeLeaveNoHole(t *testing.T) {
 	w.Look(n.ctx, time.Now())
 	if got, _ := inLake(t, dir, n.tenant); !slices.Equal(got, n.history()) {
 		t.Errorf("the lake has %d interactions, want the history's %d", len(got), len(n.history()))
+	}
+}
+
+// unmounting is a lake that loses its marker right after some reads of it.
+type unmounting struct {
+	objectstore.Store
+	reads int
+}
+
+func (s *unmounting) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+	body, err := s.Store.Get(ctx, name)
+	if err == nil && name == "lake.json" {
+		if s.reads--; s.reads == 0 {
+			err = s.Delete(ctx, name)
+		}
+	}
+	return body, err
+}
+
+func TestAnEmptyMountPointNeverBecomesTheLake(t *testing.T) {
+	t.Parallel()
+	for reads := 1; reads <= 3; reads++ {
+		n, config := fresh(t), lakes.DefaultConfig()
+		config.Location, config.Limits.Rows = t.TempDir(), 40
+		store, _ := lakes.Open(&config)
+		n.record(mixed(50)...)
+		lakes.NewWriter(lakes.New(n.Core, config, &unmounting{store, reads}, nil, DefaultMaxDrop)).Look(n.ctx, time.Now())
+		if _, err := os.Stat(filepath.Join(config.Location, "lake.json")); err == nil {
+			t.Errorf("unmounted after %d reads: the marker was written again", reads)
+		}
+		n.stop()
 	}
 }

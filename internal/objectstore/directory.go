@@ -38,7 +38,7 @@ func (d directory) path(name string) string {
 }
 
 // Put writes to another name first.
-func (d directory) Put(ctx context.Context, name string, from io.Reader, size int64) (err error) {
+func (d directory) Put(ctx context.Context, name string, from io.Reader, size int64, replace bool) (err error) {
 	if err := checkName(name); err != nil {
 		return err
 	}
@@ -62,6 +62,11 @@ func (d directory) Put(ctx context.Context, name string, from io.Reader, size in
 			err = errors.Join(err, os.Remove(f.Name()))
 		}
 	}()
+	if replace { // if the volume goes after this, the rename fails
+		if _, err := os.Stat(path); err != nil {
+			return err
+		}
+	}
 	n, err := io.Copy(f, contextReader{ctx, from})
 	if err != nil {
 		return err

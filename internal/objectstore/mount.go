@@ -77,7 +77,12 @@ func openMount(root string) *mount {
 }
 
 func (m *mount) Put(ctx context.Context, name string, from io.Reader, size int64) error {
-	_, err := await(ctx, m, func() (any, error) { return nil, m.dir.Put(ctx, name, from, size) })
+	_, err := await(ctx, m, func() (any, error) { return nil, m.dir.Put(ctx, name, from, size, false) })
+	return err
+}
+
+func (m *mount) Replace(ctx context.Context, name string, from io.Reader, size int64) error {
+	_, err := await(ctx, m, func() (any, error) { return nil, m.dir.Put(ctx, name, from, size, true) })
 	return err
 }
 

@@ -130,3 +130,7 @@ func Replaced(err error) bool {
 	var answer minio.ErrorResponse
 	return errors.As(err, &answer) && (answer.Code == minio.PreconditionFailed || answer.Code == minio.NoSuchKey)
 }
+
+func (s *s3) Replace(ctx context.Context, name string, from io.Reader, size int64) error {
+	return s.Put(ctx, name, from, size)
+}

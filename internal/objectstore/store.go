@@ -17,6 +17,9 @@ type Store interface {
 	// Put stores size bytes. The object appears whole or not at all, in place of an older
 	// one of the same name.
 	Put(ctx context.Context, name string, from io.Reader, size int64) error
+	// Replace is Put for an object that exists. In a directory it fails without that object: the
+	// directory may be a mount point whose volume has just gone.
+	Replace(ctx context.Context, name string, from io.Reader, size int64) error
 	// Get opens an object; the error is fs.ErrNotExist when there is none.
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
 	// List returns the objects whose names begin with prefix, by name. A store that nobody

@@ -18,6 +18,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"strings"
 	"sync/atomic"
@@ -154,14 +155,19 @@ func (l *Lakes) readMarker(ctx context.Context) (*marker, error) {
 	return &m, nil
 }
 
+// writeMarker changes the marker. A new one would make a lake of an empty mount point.
 func (w *Writer) writeMarker(ctx context.Context, m *marker) error {
+	return m.write(ctx, w.store.Replace)
+}
+
+func (m *marker) write(ctx context.Context, put func(context.Context, string, io.Reader, int64) error) error {
 	ctx, cancel := context.WithTimeout(ctx, lakefile.PutTime)
 	defer cancel()
 	text, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
-	return w.store.Put(ctx, markerName, strings.NewReader(string(text)), int64(len(text)))
+	return put(ctx, markerName, strings.NewReader(string(text)), int64(len(text)))
 }
 
 var errUnmarked = errors.New("the leader has not written into --lake yet")

@@ -71,6 +71,13 @@ func (s leading) Put(ctx context.Context, name string, from io.Reader, size int6
 	return s.Store.Put(ctx, name, from, size)
 }
 
+func (s leading) Replace(ctx context.Context, name string, from io.Reader, size int64) error {
+	if !s.on.Leads() {
+		return errNotLeading
+	}
+	return s.Store.Replace(ctx, name, from, size)
+}
+
 func (s leading) Delete(ctx context.Context, name string) error {
 	if !s.on.Leads() {
 		return errNotLeading
@@ -150,7 +157,7 @@ func (w *Writer) identify(ctx context.Context) (*marker, error) {
 	m, err := w.check(ctx)
 	if errors.Is(err, errUnmarked) {
 		m = &marker{ID: w.state().ID, Format: format, Days: w.config.Days, Cluster: w.Node.Status().Cluster}
-		err = w.writeMarker(ctx, m)
+		err = m.write(ctx, w.store.Put)
 	}
 	if err != nil || w.known {
 		return m, err

@@ -394,3 +394,64 @@ func TestAnEmptyMountPointNeverBecomesTheLake(t *testing.T) {
 		n.stop()
 	}
 }
+
+// Nobody has to say that files were deleted, doubled or damaged: the leader finds it within a day.
+func TestTheLakeIsComparedWithTheHistory(t *testing.T) {
+	t.Parallel()
+	for name, harm := range map[string]func(file string, older []byte) error{
+		"deleted": func(file string, _ []byte) error { return os.Remove(file) },
+		"an older copy next to it": func(file string, older []byte) error {
+			return os.WriteFile(filepath.Join(filepath.Dir(file), "copy.parquet"), older, 0o600)
+		},
+		"renamed": func(file string, _ []byte) error {
+			return os.Rename(file, filepath.Join(filepath.Dir(file), "part-0.parquet"))
+		},
+		"damaged": func(file string, _ []byte) error { return os.WriteFile(file, []byte("PAR1"), 0o600) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir, at := t.TempDir(), time.Now()
+			n := fresh(t)
+			n.record(mixed(70)...)
+			n.record(mixed(70)...)
+			l, w := n.writer(dir)
+			hours := func(hours int) {
+				for range hours {
+					at = at.Add(time.Hour)
+					w.Look(n.ctx, at)
+				}
+			}
+			hours(1)
+			first, _ := filepath.Glob(filepath.Join(dir, "interactions", "*", "*", "0000000000000000.parquet"))
+			older, err := os.ReadFile(first[0])
+			if err != nil {
+				t.Fatal(err)
+			}
+			must1(n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"))
+			hours(25)
+			if got := l.Stats(); got.Repaired != 0 || got.Failing || len(n.lake().Removals) != 0 {
+				t.Fatalf("before any harm: got %+v and the removals %v", got, n.lake().Removals)
+			}
+
+			if err := harm(first[0], older); err != nil {
+				t.Fatal(err)
+			}
+			hours(25)
+			if got := l.Stats().Failing; got != (name == "damaged") {
+				t.Fatalf("got failing %v", got)
+			}
+			if name == "damaged" {
+				if err := os.Remove(first[0]); err != nil {
+					t.Fatal(err)
+				}
+				hours(3)
+			}
+			if got, _ := inLake(t, dir, n.tenant); !slices.Equal(got, n.history()) {
+				t.Errorf("the lake has %d interactions, want the history's %d", len(got), len(n.history()))
+			}
+			if got := l.Stats(); got.Failing || (got.Repaired == 0) != (name == "renamed") {
+				t.Errorf("got %+v", got)
+			}
+		})
+	}
+}

@@ -73,8 +73,9 @@ type Lakes struct {
 	maxDrop   float64 // the largest share of a tenant's files that fewer days may drop at once
 
 	failures, rows atomic.Uint64
+	repaired       atomic.Uint64
 	failing        atomic.Bool  // the last writing of the history failed
-	unremoved      atomic.Bool  // the last attempt of a removal, or of deleting old days, failed
+	unremoved      atomic.Bool  // the last attempt of a removal or of a daily task failed
 	unshipped      atomic.Bool  // the last writing of this node's decisions failed
 	dropWaits      atomic.Bool  // fewer days wait for a higher maxDrop
 	found          atomic.Value // the id of the lake that this node has found at the location
@@ -82,14 +83,15 @@ type Lakes struct {
 
 // Stats are a node's figures since its start.
 type Stats struct {
-	Failing  bool   `metric:"lake_failing" help:"1 when this node's last writing into the lake failed: of its decisions, or as the leader of the history or of a removal."`
+	Failing  bool   `metric:"lake_failing" help:"1 when this node's last writing into the lake failed: of its decisions, or as the leader of the history, a removal or the daily comparison."`
 	Failures uint64 `metric:"lake_failures_total" help:"Writings into the lake that failed."`
 	Rows     uint64 `metric:"lake_rows_total" help:"Interactions and decisions that this node wrote into the lake; those of files that were written again too."`
+	Repaired uint64 `metric:"lake_repaired_rows_total" help:"Interactions that this node found missing or duplicated in the lake, and repaired."`
 }
 
 // Stats returns them.
 func (l *Lakes) Stats() Stats {
-	return Stats{Failing: (l.failing.Load() || l.unremoved.Load()) && l.Leads() || l.unshipped.Load() && l.state().ID != "", Failures: l.failures.Load(), Rows: l.rows.Load()}
+	return Stats{Failing: (l.failing.Load() || l.unremoved.Load()) && l.Leads() || l.unshipped.Load() && l.state().ID != "", Failures: l.failures.Load(), Rows: l.rows.Load(), Repaired: l.repaired.Load()}
 }
 
 // DropWaits reports whether this node leads, and its Days wait since they would drop too much.

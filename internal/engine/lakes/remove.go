@@ -57,8 +57,11 @@ func ended(ctx context.Context, err error) bool {
 	return err != nil && ctx.Err() != nil || errors.Is(err, errNotLeading)
 }
 
-// oldDays stands for the deletion of old days, in the place of a tenant.
-const oldDays = ""
+// These stand for the daily tasks, in the place of a tenant.
+const (
+	oldDays    = "(old days)"
+	comparison = "(comparison)"
+)
 
 // noteResult notes how a tenant's sweep ended. After a failure all others come first.
 func (w *Writer) noteResult(ctx context.Context, tenant string, err error, now time.Time) {
@@ -66,15 +69,22 @@ func (w *Writer) noteResult(ctx context.Context, tenant string, err error, now t
 		delete(w.failed, tenant)
 	} else if !ended(ctx, err) {
 		w.failed[tenant], w.retry = true, now.Add(w.config.Every)
-		w.note(ctx, err, "erased or old rows cannot be removed from the lake; trying again: make the file writable, or replace or delete it if it is damaged")
+		what := "erased or old rows cannot be removed from the lake"
+		if tenant == comparison {
+			what = "the lake cannot be compared with the history"
+		}
+		w.note(ctx, err, what+"; trying again: make the file writable, or replace or delete it if it is damaged")
 	}
 	w.unremoved.Store(len(w.failed) > 0)
 }
 
-// idle does what waits while sweeps are due: old days, and new attempts.
+// idle does what waits while sweeps are due: old days, the comparison, and new attempts.
 func (w *Writer) idle(ctx context.Context, now time.Time) {
 	if !w.failed[oldDays] {
 		w.noteResult(ctx, oldDays, w.expire(ctx), now)
+	}
+	if !w.failed[comparison] {
+		w.noteResult(ctx, comparison, w.compare(ctx, now), now)
 	}
 	if !now.Before(w.retry) {
 		for tenant := range w.failed {
@@ -170,7 +180,7 @@ func (w *Writer) daysInForce(ctx context.Context) (int, error) {
 		return want, nil
 	}
 	if want > 0 && (m.Days == 0 || want < m.Days) {
-		today := decision.DateOf(decision.Time(max(w.Node.LogTime()))) // the latest that the calendar may come to
+		today := w.latestDate()
 		for _, t := range sorted(w.Machine.Directory.Tenants()) {
 			loss, err := lakefile.Loss(ctx, w.store, t.ID, today-decision.Date(want))
 			if err != nil {
@@ -187,6 +197,11 @@ func (w *Writer) daysInForce(ctx context.Context) (int, error) {
 	w.dropWaits.Store(false)
 	m.Days = want
 	return want, w.writeMarker(ctx, m)
+}
+
+// latestDate returns the latest date that the calendar of any leader may have come to.
+func (w *Writer) latestDate() decision.Date {
+	return decision.DateOf(decision.Time(max(w.Node.LogTime())))
 }
 
 // timeToTrust is how long a leader waits before it deletes by a time that has stepped, in milliseconds.

@@ -3,10 +3,8 @@ package lakes
 import (
 	"context"
 	"errors"
-	"math"
 	"slices"
 
-	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/lakefile"
 	"github.com/praetor-engine/praetor/internal/part/lake"
 )
@@ -56,33 +54,19 @@ func (w *Writer) refill(ctx context.Context, m *marker) error {
 		w.Log.Warn().Str("lake", w.config.Location).Msg("--lake is an older copy of the lake: erasures are repeated, and missing interactions are written from the history; " +
 			"newer decisions stay missing; if the copying has not ended yet, remove the member cluster from lake.json after it")
 	}
-	w.Machine.RLock()
-	erased := w.Machine.Erasures.After(0)
-	w.Machine.RUnlock()
-	days, first := m.Days, decision.Date(math.MinInt32)
+	days := m.Days
 	if days == 0 && m.Cluster == "" {
 		days = w.config.Days // an older build did not note them
 	}
-	if days > 0 {
-		first = w.dates.today(w.Node.LogTime()) - decision.Date(days)
-	}
+	r := lakefile.Refill{First: firstDay(w.dates.today(w.Node.LogTime()), days)}
 	w.sweep = nil // it does not know the new files
 	clear(w.tenants)
 	for _, t := range sorted(w.Machine.Directory.Tenants()) {
-		if err := lakefile.EraseAgain(ctx, w.store, t.ID, erased); err != nil {
+		if err := w.eraseAgain(ctx, t.ID); err != nil {
 			return err
 		}
-		floor := w.Machine.History.Floor(t.Ordinal)
-		r := lakefile.Refill{Tenant: t.ID, After: beforeFloor(floor), Through: w.state().Position(t.Ordinal).Through, First: first, Limits: w.config.Limits}
-		rows, err := r.Write(ctx, w.store, w.history(&t))
-		w.rows.Add(uint64(rows))
-		if err != nil {
+		if _, err := w.repair(ctx, &t, r); err != nil {
 			return err
-		}
-		if rows > 0 && floor > 0 {
-			w.Log.Warn().Str("tenant", t.ID).Int("rows", rows).Msg("the lake lacked interactions, and has them again; it may also lack older ones, which the history has dropped: take those from your own copy of the lake")
-		} else if rows > 0 {
-			w.Log.Info().Str("tenant", t.ID).Int("rows", rows).Msg("the lake lacked interactions, and has them again")
 		}
 	}
 	if _, err := w.check(ctx); err != nil { // see move

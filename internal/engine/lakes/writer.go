@@ -32,11 +32,13 @@ type Writer struct {
 	tenants map[uint32]*progress
 	sweep   *sweep
 	ages    ages
-	// failed has the tenants whose last sweep failed, and oldDays; true: it waits until retry.
+	// failed has the tenants whose last sweep failed, oldDays and comparison; true: it waits until retry.
 	failed  map[string]bool
 	retry   time.Time
 	expired decision.Date // when old files were last looked for
 	dates   calendar
+	// compared has the day on which a tenant's files were last compared with its history.
+	compared map[uint32]decision.Date
 }
 
 // progress is how far the files of a tenant's present range are.
@@ -52,7 +54,8 @@ func NewWriter(l *Lakes) *Writer {
 	l.dropWaits.Store(false)
 	return &Writer{
 		Lakes: l, store: leading{l.store, l.Core}, began: time.Now(), tenants: map[uint32]*progress{}, failed: map[string]bool{},
-		ages: ages{seen: l.state().Sequence}, // these are old when Succession is over
+		compared: map[uint32]decision.Date{},
+		ages:     ages{seen: l.state().Sequence}, // these are old when Succession is over
 	}
 }
 
@@ -101,6 +104,7 @@ func (w *Writer) Look(ctx context.Context, now time.Time) {
 		w.due, w.known = now.Add(min(w.config.Every, retryInterval)), false
 		w.sweep = nil // the files may be others by then
 		clear(w.tenants)
+		clear(w.compared)
 		w.note(ctx, err, "the lake cannot be written; trying again")
 	}
 }

@@ -72,18 +72,27 @@ func (b *bodyReader) readAll(dst []byte, most int, from func() sender) ([]byte, 
 		if len(dst) > most {
 			return dst, errTooLarge(most)
 		}
-		if len(dst) > firstRead && cap(dst) > b.taken {
-			b.from = from()
-			if !b.budget.take(b.from, int64(b.taken), int64(cap(dst)-b.taken)) {
-				return dst, errBodyMemory
-			}
-			b.taken = cap(dst)
+		if !b.takeBuffer(dst, from) {
+			return dst, errBodyMemory
 		}
 		if err != nil && err != io.EOF {
 			return dst, readError(err)
 		}
 	}
 	return dst, nil
+}
+
+// takeBuffer counts the memory of a large buffer until free, and reports whether there was room.
+func (b *bodyReader) takeBuffer(buf []byte, from func() sender) bool {
+	if len(buf) <= firstRead || cap(buf) <= b.taken {
+		return true
+	}
+	b.from = from()
+	if !b.budget.take(b.from, int64(b.taken), int64(cap(buf)-b.taken)) {
+		return false
+	}
+	b.taken = cap(buf)
+	return true
 }
 
 // takeDecoded counts n more bytes for what a large body is decoded to, until free. It counts at

@@ -256,6 +256,32 @@ func TestUnfinishedBodiesAreBounded(t *testing.T) {
 	_ = open[0].Close()
 }
 
+// A stream keeps the buffer of its longest line, so that counts as a body until the stream ends.
+func TestLongLinesOfStreamsAreBounded(t *testing.T) {
+	a := startAPI(t)
+	a.cfg.MaxLine = 1 << 20
+	id := a.create(fmt.Sprintf(scorecardBody, "card"))
+	const size = 100 << 10
+	others := a.bodies.most - 3*size/2
+	a.bodies.take(sender{1, 2}, 0, others)
+	var open []io.Closer
+	for _, want := range []string{`{"index":0,"score":`, `{"index":0,"error":`} {
+		c := a.dial()
+		line := `{"attributes":{"income":1}` + strings.Repeat(" ", size) + "}\n"
+		fmt.Fprintf(c, "POST /api/v1/algorithm-models/%s/score-batch HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n",
+			id, a.viewer, mediaNDJSON, len(line), line)
+		c.wantLine(want)
+		if got := a.bodies.used.Load() - others; got < size {
+			t.Fatalf("got %d bytes counted, want the first line's %d at least", got, size)
+		}
+		open = append(open, c)
+	}
+	for _, c := range open {
+		_ = c.Close()
+	}
+	waitFor(t, func() bool { return a.bodies.used.Load() == others })
+}
+
 // Allow has the methods of the path itself, and not those of a pattern that it fits.
 func TestAllowOfAPathBesideAPattern(t *testing.T) {
 	a := startAPI(t)

@@ -257,7 +257,8 @@ func (b *batchStream) gone() error {
 }
 
 // readLine returns the next line without its end; the last line comes with
-// ended. Of a line of more than most bytes only the error is left.
+// ended. Of a line of more than most bytes only the error is left. The stream keeps the
+// buffer of its longest line, so that counts as a body.
 func (b *batchStream) readLine(most int) (line []byte, ended bool, err error) {
 	buf, long := b.rq.buffer[:0], false
 	for {
@@ -265,6 +266,9 @@ func (b *batchStream) readLine(most int) (line []byte, ended bool, err error) {
 		if long = long || len(buf)+len(part) > most+1; !long {
 			buf = append(buf, part...)
 			b.rq.buffer = buf
+			if !b.rq.stream.takeBuffer(buf, b.rq.receiver) {
+				return nil, true, errBodyMemory
+			}
 		}
 		switch {
 		case err != nil && err != io.EOF && !errors.Is(err, bufio.ErrBufferFull):

@@ -393,6 +393,14 @@ state("an offer that fell in the last days does not stand out", async ({ page, a
   assert.match(text, /\nplain\s[^]*\ngone no answer since yesterday/);
 });
 
+state("a sale that is over is not said to last", async ({ page, api, says }) => {
+  for (const [ago, every] of [[9, 10], [6, 10], [3, 2], [1, 10]]) {
+    await api("POST", "v1/respond/bulk", { outcomes: await times(500, (i) => ({ customerId: `${ago}-${i}`, offerId: "a", outcome: i % every ? "dismiss" : "accept", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() })) });
+  }
+  await page.reload();
+  await says("today", /For a while from \d+ \w+ it was 50\.0\s%, before it was 10\.0\s%\. Since \d+ \w+ it is 10\.0/);
+});
+
 state("all offers lose their yeses, and no two of them are blamed alone", async ({ page, api, says }) => {
   for (const [n, every, ago] of [[1000, 10, 3], [150, 30, 1], [150, 30, 0]]) {
     for (const offerId of "abcd") await api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % every ? "dismiss" : "accept", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() })) });

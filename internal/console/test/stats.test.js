@@ -310,6 +310,30 @@ test("a change of the mix of channels is no loss of answers, and no offer wins b
   assert.ok(mostYeses.fell >= 30 && losses.yesesOfTheWeek.without >= 95 && losses.earlierNoes.noes >= 95 && overtaken.A <= 10 && onlyYeses.A <= 5);
 });
 
+// The figures in docs/console.md are those of WEEKS=200.
+test("a sale that is over, or a change of last week, gets no wrong date and names no wrong offer", (t) => {
+  const runs = Number(process.env.WEEKS ?? 40), random = generator(17);
+  /** The percentages of weeks with a change within the week, with one that has ended, and with A or another offer in the heading. */
+  const weeks = (factor) => {
+    const got = { since: 0, ended: 0, A: 0, other: 0 };
+    for (let run = 0; run < runs; run++) {
+      const report = tenant(random, (id, ago) => ({ web: [400, { A: 0.15, B: 0.1, C: 0.05 }[id] * factor(ago)] })), all = report(7), turn = change(all.days, all.previous);
+      const { winner, rival } = leader(all, report(2), turn.days ? report(turn.days) : undefined), named = (winner ?? rival)?.offerId;
+      got.since += turn.days > 0;
+      got.ended += !!turn.ended;
+      got.A += named === "A";
+      got.other += !!named && named !== "A";
+    }
+    return Object.fromEntries(Object.entries(got).map(([name, n]) => [name, (100 * n) / runs]));
+  };
+  const during = (newest, oldest, factor) => weeks((ago) => (ago >= newest && ago <= oldest ? factor : 1));
+  const got = { saleLastWeek: during(9, 11, 2.5), saleAllLastWeek: during(7, 13, 2), fellLastWeek: during(0, 9, 0.5), sale: during(3, 4, 2.5), loss: during(3, 4, 0), fell: during(0, 3, 0.5) };
+  for (const [name, figures] of Object.entries(got)) t.diagnostic(`${name} ${JSON.stringify(figures)}`);
+  for (const [name, { other }] of Object.entries(got)) assert.ok(other <= 5, name);
+  for (const name of ["saleLastWeek", "saleAllLastWeek", "fellLastWeek"]) assert.ok(got[name].since <= 15 && got[name].A >= 90, name);
+  assert.ok(got.sale.ended >= 95 && got.loss.ended >= 95 && got.fell.since >= 95 && got.fell.ended <= 5);
+});
+
 /** Moves all yeses to one channel, as a checkout does that sends its own. The impressions stay where they were. */
 const checkout = (channelId) => (rows) => Object.values(rows.reduce((days, r) => ((days[r.offerId + r.ago] ??= []).push(r), days), {})).flatMap((day) => {
   const { positives } = sum(day), shown = day.find((r) => r.channelId === channelId)?.responses ?? 0;

@@ -79,16 +79,27 @@ export const minus = (total: Count, parts: Count[]): Count => parts.reduce(plus(
 /** Standard errors of a change that is looked for at every day, by somebody who looks every day. */
 const zClear = 3.5;
 
+interface Step { days: number; before: Count; since: Count }
+
 /** On how many of the last days, which come newest first, the share was another than before: the
- *  clearest change of all; 0 for none. Somebody looks every day, so it has to be very clear. */
-export function change(days: Count[], previous: Count): { days: number; before: Count; since: Count } {
+ *  clearest step of all; 0 for none. Somebody looks every day, so it has to be very clear. */
+function step(days: Count[], previous: Count): Step {
   let found = { days: 0, before: previous, since: previous }, clearest = zClear;
-  for (let k = 1; k < days.length; k++) {
+  for (let k = 1; k <= days.length; k++) {
     const since = add(days.slice(0, k)), before = add([...days.slice(k), previous]), n = contacts(since), m = contacts(before), all = share(add([since, before]));
     const z = Math.abs(share(since) - share(before)) / Math.sqrt(all * (1 - all) * (1 / n + 1 / m));
     if (z > clearest && differ(since, before)) [found, clearest] = [{ days: k, before, since }, z];
   }
   return found;
+}
+
+/** The step within the days. The time before has no days, so a step that fits best at its end has no date, and counts as none.
+ *  `ended` is a later step that goes back more than half of the way, as after a sale or a repair. */
+export function change(days: Count[], previous: Count): Step & { ended?: Step } {
+  const found = step(days, previous);
+  if (!found.days || found.days === days.length) return { days: 0, before: previous, since: previous };
+  const back = step(days.slice(0, found.days), add([])), from = (c: Count) => Math.abs(share(c) - share(found.before));
+  return back.days && from(back.since) < from(back.before) / 2 ? { ...found, ended: back } : found;
 }
 
 export interface Channel extends Count { channelId: string }
@@ -436,7 +447,10 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
   const elsewhere = (o: T) => base.byChannel && share(o) > share(winner) && interval(o, z)[0] > base.of(o) && !alike(o, winner);
   // Lost yeses put an offer behind, so what it had before counts too. One that is ahead with fewer yeses may have been lucky.
   const before = (o: T) => [earlier(o), combined([o], last.data.filter((l) => l.offerId === o.offerId))];
-  const rival = ranked.find((o) => o !== winner && (doubted(o) ? ahead(o) || [o, ...before(o)].some(beats) : (ahead(o) && o.positives >= winner.positives) || elsewhere(o)));
+  // A sale lifts all offers, so it does not count if the winner was surely better then too.
+  const behind = (of: ByChannel, then: ByChannel) => { const pair = alike(of, then); return !!pair && share(pair[0]) < share(pair[1]) && differ(...pair); };
+  const didBetter = (o: T) => before(o).some((of, i) => beats(of) && !behind(of, before(winner)[i]));
+  const rival = ranked.find((o) => o !== winner && (doubted(o) ? ahead(o) || beats(o) || didBetter(o) : (ahead(o) && o.positives >= winner.positives) || elsewhere(o)));
   if (rival) return { rival };
   const atMix = (o: T) => base.atMix(o)?.share ?? NaN, crossing = base.byChannel && ranked.find((o) => betterIn(o, winner).length > 0 && atMix(o) > atMix(winner));
   return crossing ? { rival: crossing, suits: winner } : { winner };

@@ -133,10 +133,12 @@ function Compared(all: Offers) {
     const lost = ([now, was]: Count[]) => (share(was) - share(now)) * contacts(now) * (fell ? 1 : -1); // answers that make the difference
     const daysBefore = days.slice(turn.days).filter(contacts).length + (contacts(previous) ? 7 : 0);
     const mix = offers && shifted(combined([totalOf(all), earlier(all)]), totalOf(offers), turn.days / daysBefore);
-    const causes = (offers && !mix ? offers.data : []).flatMap((offer) => { const pair = moved(offer, z); return pair && lost(pair) > 0 ? [{ offer, pair }] : []; }).sort((a, b) => lost(b.pair) - lost(a.pair)).slice(0, 2);
+    const causes = (offers && !mix && !turn.ended ? offers.data : []).flatMap((offer) => { const pair = moved(offer, z); return pair && lost(pair) > 0 ? [{ offer, pair }] : []; }).sort((a, b) => lost(b.pair) - lost(a.pair)).slice(0, 2);
     const named = causes.map((c) => c.offer), rest = offers && named.length > 0 && alike(totalOf(offers, named), combined([earlier(offers)], named.map(earlier)));
     const others = rest && differ(...rest) && (share(rest[0]) < share(rest[1])) === fell;
-    return <span>{text}<span class="ink">Since {day(days[turn.days - 1].date)} it is {pct(share(turn.since))}, before it was {pct(share(turn.before))}{causes.length > 0 && `: ${list(causes.map(({ offer, pair: [now, was] }) => `${offer.name} ${fell ? "fell" : "rose"} from ${pct(share(was))} to ${pct(share(now))}`))}${sameChannels(named)}`}.
+    const began = day(days[turn.days - 1].date), was = `before it was ${pct(share(turn.before))}`, { ended } = turn;
+    const course = ended ? `For a while from ${began} it was ${pct(share(ended.before))}, ${was}. Since ${day(days[ended.days - 1].date)} it is ${pct(share(ended.since))}` : `Since ${began} it is ${pct(share(turn.since))}, ${was}`;
+    return <span>{text}<span class="ink">{course}{causes.length > 0 && `: ${list(causes.map(({ offer, pair: [now, was] }) => `${offer.name} ${fell ? "fell" : "rose"} from ${pct(share(was))} to ${pct(share(now))}`))}${sameChannels(named)}`}.
       {others && ` Other offers ${fell ? "fell" : "rose"} too.`}
       {mix && ` The mix of channels explains most of that: ${channelName(mix)} had ${mix.before ? pct(mix.before) : all.channels?.[19] ? "few" : "none"} of the answers, and ${mix.since ? pct(mix.since) : offers.channels?.[19] ? "few" : "none"} since.`}
       {mix?.lost && " If that is not planned, check that its answers arrive."}</span></span>;

@@ -102,6 +102,8 @@ class Session:
             self.written = max(self.written, applied)
             if not outcomes:
                 self.changed = max(self.changed, applied)
+        if any(kind in response.headers.get("Content-Type", "") for kind in ("ndjson", "csv", "xml")):
+            return response.text  # exports
         return response.json() if response.content else None
 
     def _send(self, method: str, path: str, headers: dict[str, str], content: bytes | None) -> Steps[httpx.Response]:

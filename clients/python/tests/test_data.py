@@ -55,6 +55,11 @@ def test_from_table_to_comparison(node: tuple[str, str], tmp_path: Path) -> None
         assert best - 0.03 < float(auc) < best + 0.02, f"{name}: {auc}, the truth has {best}"
 
 
+def test_request_returns_an_export_as_text(client: Client) -> None:
+    client.create_model("audited", "thompson_bandit")
+    assert "audited" in client.request("GET", "/api/v1/audit-logs/export", query={"format": "ndjson"}).lower()
+
+
 def test_uuids_and_times_of_numpy_are_texts() -> None:
     assert plain(uuid.UUID(int=1)) == "00000000-0000-0000-0000-000000000001"
     at = pd.Timestamp("2026-03-14T06:00:00")

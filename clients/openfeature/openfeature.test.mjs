@@ -56,20 +56,29 @@ test("a web page, without a key", async () => {
   assert.equal((await reward.json()).accepted, true);
 });
 
+/** Runs the docs' example of a page, and returns what it shows. */
+async function openPage(baseUrl, visitor, id) {
+  const [, example] = readFileSync(new URL("../../docs/openfeature.md", import.meta.url), "utf8").match(/```javascript\n(.*?)```/s);
+  const AsyncFunction = (async () => {}).constructor;
+  const open = new AsyncFunction("OpenFeature", "OFREPWebProvider", "visitor", "id", "show", "button", example.replace(/^import .*/gm, "").replaceAll("https://praetor.example", baseUrl));
+  let shown;
+  await Page.clearProviders();
+  await open(Page, OFREPWebProvider, visitor, id, (value) => (shown = value), {});
+  return shown;
+}
+
+test("the example of the docs shows its default when praetor cannot be reached", async () => {
+  assert.deepEqual(await openPage("http://127.0.0.1:1", "v3", page.id), { headline: "short", badge: false });
+});
+
 // By default the provider begins a page with the flags that the visitor's last page stored.
 test("the example of the docs shows its variant on a visitor's second page", async () => {
   const stored = new Map();
   const localStorage = { getItem: (k) => stored.get(k) ?? null, setItem: (k, v) => stored.set(k, v), removeItem: (k) => stored.delete(k) };
   Object.defineProperty(globalThis, "localStorage", { value: localStorage, configurable: true });
-  const [, example] = readFileSync(new URL("../../docs/openfeature.md", import.meta.url), "utf8").match(/```javascript\n(.*?)```/s);
-  const AsyncFunction = (async () => {}).constructor;
-  const open = new AsyncFunction("OpenFeature", "OFREPWebProvider", "visitor", "id", "show", "button", example.replace(/^import .*/gm, "").replaceAll("https://praetor.example", url));
 
   const checkout = await optimization("Checkout", [factor("steps", ["one", "two"]), factor("seal", [false, true])], { public_serve: true, allowed_origins: ["*"] });
   for (const { id } of [page, checkout]) {
-    let shown;
-    await Page.clearProviders();
-    await open(Page, OFREPWebProvider, "v3", id, (value) => (shown = value), {});
-    assert.deepEqual(shown, (await served(id, "v3")).variant);
+    assert.deepEqual(await openPage(url, "v3", id), (await served(id, "v3")).variant);
   }
 });

@@ -70,7 +70,7 @@ func TestBootstrap(t *testing.T) {
 // The setting stays for years, and every start bootstraps again.
 func TestBootstrapBringsNothingBack(t *testing.T) {
 	config := defaults(t)
-	config.MaxAnswerBytes = new(int64(1)) // idempotency keys are forgotten at once, as they are after a day
+	config.MaxAnswerBytes = new(Size(1)) // idempotency keys are forgotten at once, as they are after a day
 	a := start(t, config)
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()

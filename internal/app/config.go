@@ -67,7 +67,7 @@ type Config struct {
 	MetricsListen string `env:"PRAETOR_METRICS_LISTEN" placeholder:"HOST:PORT" help:"Serve /metrics at this address alone, without TLS; it may be that of the profiler (${env}; with the HTTP API)."`
 	AdminListen   string `env:"PRAETOR_ADMIN_LISTEN" placeholder:"HOST:PORT" help:"Address of the profiler, loopback only; none: off (${env})."`
 	MaxStreams    int    `name:"max-event-streams" env:"PRAETOR_MAX_EVENT_STREAMS" default:"256" placeholder:"N" help:"Streams of events that may be open on this node; one tenant may have a quarter of them (${env}; ${default})."`
-	MaxBodyBytes  int    `env:"PRAETOR_MAX_BODY_BYTES" default:"1048576" placeholder:"N" help:"Largest request body, in bytes (${env}; ${default})."`
+	MaxBodyBytes  Size   `env:"PRAETOR_MAX_BODY_BYTES" default:"1MiB" placeholder:"SIZE" help:"Largest request body (${env}; ${default})."`
 
 	MaxConns        int `name:"max-connections" env:"PRAETOR_MAX_CONNECTIONS" default:"4096" placeholder:"N" help:"Open connections to the HTTP API (${env}; ${default})."`
 	MaxConnsPerAddr int `name:"max-connections-per-address" env:"PRAETOR_MAX_CONNECTIONS_PER_ADDRESS" default:"1024" placeholder:"N" help:"How many of them one address may have; a proxy is one address (${env}; ${default})."`
@@ -78,8 +78,8 @@ type Config struct {
 	MaxHistoryDays      int64         `env:"PRAETOR_MAX_HISTORY_DAYS" default:"400" placeholder:"N" help:"Days an interaction is stored (${env}; ${default})."`
 	MaxSummaryCustomers int64         `env:"PRAETOR_MAX_SUMMARY_CUSTOMERS" default:"5000000" placeholder:"N" help:"Customers with summaries, per tenant (${env}; ${default})."`
 	CustomersInMemory   int64         `env:"PRAETOR_CUSTOMERS_IN_MEMORY" default:"5000000" placeholder:"N" help:"How many of them are in this node's memory, per tenant; the others are on its disk, and a score reads them there (${env}; ${default})."`
-	MaxAnswerBytes      *int64        `env:"PRAETOR_MAX_ANSWER_BYTES" placeholder:"N" help:"Memory of the answers stored 24 hours for idempotency keys (${env}; 256 MiB, at most an eighth of --max-memory)."`
-	MaxMemory           int64         `env:"PRAETOR_MAX_MEMORY" placeholder:"N" help:"Bytes of memory that the node may take; at 80 % in use it refuses outcomes, new models and other writes that need memory (${env}; GOMEMLIMIT, else nine tenths of the container's or machine's memory)."`
+	MaxAnswerBytes      *Size         `env:"PRAETOR_MAX_ANSWER_BYTES" placeholder:"SIZE" help:"Memory of the answers stored 24 hours for idempotency keys (${env}; 256 MiB, at most an eighth of --max-memory)."`
+	MaxMemory           Size          `env:"PRAETOR_MAX_MEMORY" placeholder:"SIZE" help:"Memory that the node may take, such as 2GiB; at 80 % in use it refuses outcomes, new models and other writes that need memory (${env}; GOMEMLIMIT, else nine tenths of the container's or machine's memory)."`
 	MaxModels           int64         `env:"PRAETOR_MAX_MODELS" default:"2000" placeholder:"N" help:"Models per tenant (${env}; ${default})."`
 	MaxAuditEntries     int64         `env:"PRAETOR_MAX_AUDIT_ENTRIES" default:"1000000" placeholder:"N" help:"Entries stored of a tenant's audit log (${env}; ${default})."`
 	MaxAuditDays        int64         `env:"PRAETOR_MAX_AUDIT_DAYS" default:"2557" placeholder:"N" help:"Days an entry of the audit log is stored (${env}; ${default})."`
@@ -90,16 +90,16 @@ type Config struct {
 
 	ShadowShare float64 `env:"PRAETOR_SHADOW_SHARE" default:"0.02" placeholder:"N" help:"Share, 0 to 1, of the scores of families with an experiment that all its models score, off the response path (${env}; ${default})."`
 
-	DecisionBytes       *int64 `env:"PRAETOR_DECISION_BYTES" placeholder:"N" help:"Memory of the decisions that wait on this node for their outcomes, about 120 bytes each; beyond it a sample is remembered (${env}; 512 MiB, at most a quarter of --max-memory)."`
-	DecisionTenantBytes *int64 `env:"PRAETOR_DECISION_TENANT_BYTES" placeholder:"N" help:"How much of it one tenant's decisions may take (${env}; 256 MiB, at most an eighth of --max-memory)."`
+	DecisionBytes       *Size `env:"PRAETOR_DECISION_BYTES" placeholder:"SIZE" help:"Memory of the decisions that wait on this node for their outcomes, about 120 bytes each; beyond it a sample is remembered (${env}; 512 MiB, at most a quarter of --max-memory)."`
+	DecisionTenantBytes *Size `env:"PRAETOR_DECISION_TENANT_BYTES" placeholder:"SIZE" help:"How much of it one tenant's decisions may take (${env}; 256 MiB, at most an eighth of --max-memory)."`
 
 	MonitorScores int           `env:"PRAETOR_MONITOR_SCORES" default:"262144" placeholder:"N" help:"Served scores that wait on this node for their outcomes, 16 bytes each; 0: what is served is not monitored (${env}; ${default})."`
 	MonitorWindow time.Duration `env:"PRAETOR_MONITOR_WINDOW" default:"24h" placeholder:"D" help:"How long an outcome may follow a score, at most 168h (${env}; ${default})."`
 
 	DecisionLogDir        string        `env:"PRAETOR_DECISION_LOG_DIR" type:"path" placeholder:"DIR" help:"Where decisions are logged that are to be; decisions in the data directory when not set (${env})."`
-	DecisionLogFileBytes  int64         `env:"PRAETOR_DECISION_LOG_FILE_BYTES" default:"67108864" placeholder:"N" help:"Bytes from which on a file of decisions is complete and the next one begins (${env}; ${default})."`
+	DecisionLogFileBytes  Size          `env:"PRAETOR_DECISION_LOG_FILE_BYTES" default:"64MiB" placeholder:"SIZE" help:"Size from which on a file of decisions is complete and the next one begins (${env}; ${default})."`
 	DecisionLogFileAge    time.Duration `env:"PRAETOR_DECISION_LOG_FILE_AGE" default:"1h" placeholder:"D" help:"Age from which on it is (${env}; ${default})."`
-	DecisionLogTotalBytes int64         `env:"PRAETOR_DECISION_LOG_TOTAL_BYTES" default:"10737418240" placeholder:"N" help:"Bytes of all files of decisions on this node; beyond it the oldest are deleted (${env}; ${default})."`
+	DecisionLogTotalBytes Size          `env:"PRAETOR_DECISION_LOG_TOTAL_BYTES" default:"10GiB" placeholder:"SIZE" help:"Size of all files of decisions on this node; beyond it the oldest are deleted (${env}; ${default})."`
 
 	MLWorkerURL   string `env:"ML_WORKER_URL" placeholder:"URL" help:"The ML worker that trains gradient boosted models; none: they cannot be trained here (${env})."`
 	MLWorkerToken string `env:"ML_WORKER_TOKEN" placeholder:"TOKEN" help:"The ML worker's token (${env})."`
@@ -116,7 +116,7 @@ type Config struct {
 	CredentialsKeyFile string `env:"PRAETOR_CREDENTIALS_KEY_FILE" type:"path" placeholder:"FILE" help:"A file with these keys, one a line (${env})."`
 
 	SnapshotEntries  uint64        `env:"PRAETOR_SNAPSHOT_ENTRIES" default:"8192" placeholder:"N" help:"Log entries after which a snapshot is taken (${env}; ${default})."`
-	SnapshotBytes    uint64        `env:"PRAETOR_SNAPSHOT_BYTES" default:"268435456" placeholder:"N" help:"Bytes of log after which a snapshot is taken (${env}; ${default})."`
+	SnapshotBytes    Size          `env:"PRAETOR_SNAPSHOT_BYTES" default:"256MiB" placeholder:"SIZE" help:"Size of the log after which a snapshot is taken (${env}; ${default})."`
 	CheckInterval    time.Duration `env:"PRAETOR_CHECK_INTERVAL" default:"1m" placeholder:"D" help:"Time between two comparisons of the nodes' states (${env}; ${default})."`
 	SnapshotInterval time.Duration `env:"PRAETOR_SNAPSHOT_INTERVAL" default:"30s" placeholder:"D" help:"Least time between snapshots (${env}; ${default})."`
 	TrailingEntries  uint64        `env:"PRAETOR_TRAILING_ENTRIES" default:"16384" placeholder:"N" help:"Log entries stored behind a snapshot; at least twice snapshot-entries (${env}; ${default})."`
@@ -191,10 +191,10 @@ func (c *Config) engineConfig() (engine.Config, error) {
 	cfg.Warehouse.Dir, cfg.Warehouse.Timeout, cfg.Warehouse.Limits.MaxRows = c.WarehouseDir, c.WarehouseTimeout, c.WarehouseMaxRows
 	cfg.TrainWorkers, cfg.TrainTimeout, cfg.ShadowShare = c.TrainWorkers, c.TrainTimeout, c.ShadowShare
 	if c.MaxMemory != 0 {
-		cfg.MaxMemory = c.MaxMemory
+		cfg.MaxMemory = int64(c.MaxMemory)
 	}
-	cfg.Decisions.Dir, cfg.Decisions.FileBytes = c.DecisionLogDir, c.DecisionLogFileBytes
-	cfg.Decisions.FileAge, cfg.Decisions.TotalBytes = c.DecisionLogFileAge, c.DecisionLogTotalBytes
+	cfg.Decisions.Dir, cfg.Decisions.FileBytes = c.DecisionLogDir, int64(c.DecisionLogFileBytes)
+	cfg.Decisions.FileAge, cfg.Decisions.TotalBytes = c.DecisionLogFileAge, int64(c.DecisionLogTotalBytes)
 	cfg.Pending.Bytes = memoryBound(c.DecisionBytes, cfg.Pending.Bytes, cfg.MaxMemory/4)
 	cfg.Pending.TenantBytes = min(memoryBound(c.DecisionTenantBytes, cfg.Pending.TenantBytes, cfg.MaxMemory/8), cfg.Pending.Bytes)
 	cfg.MonitorScores, cfg.MonitorWindow = c.MonitorScores, c.MonitorWindow
@@ -221,7 +221,7 @@ func (c *Config) engineConfig() (engine.Config, error) {
 	if err := c.nodePort(&cfg.Cluster); err != nil {
 		return cfg, err
 	}
-	cfg.Cluster.SnapshotEntries, cfg.Cluster.SnapshotBytes = c.SnapshotEntries, c.SnapshotBytes
+	cfg.Cluster.SnapshotEntries, cfg.Cluster.SnapshotBytes = c.SnapshotEntries, uint64(c.SnapshotBytes)
 	cfg.Cluster.SnapshotInterval, cfg.Cluster.TrailingEntries = c.SnapshotInterval, c.TrailingEntries
 	cfg.Cluster.AppendEntries, cfg.Cluster.LogRetention = c.AppendEntries, c.LogRetention
 	if !c.GroupCommit {
@@ -232,10 +232,10 @@ func (c *Config) engineConfig() (engine.Config, error) {
 
 // memoryBound returns the bytes that were set, else the usual ones or a smaller share of the
 // node's memory. The share is 0 where that memory is not known.
-func memoryBound(set *int64, usual, share int64) int64 {
+func memoryBound(set *Size, usual, share int64) int64 {
 	switch {
 	case set != nil:
-		return *set
+		return int64(*set)
 	case share > 0:
 		return min(usual, share)
 	}
@@ -287,7 +287,7 @@ func (c *Config) httpConfig() (httpapi.Config, error) {
 	cfg := httpapi.DefaultConfig()
 	cfg.Addr, cfg.AdminAddr, cfg.MetricsAddr = c.Listen, c.AdminListen, c.MetricsListen
 	cfg.CertFile, cfg.KeyFile, cfg.Insecure = c.TLSCert, c.TLSKey, c.Insecure
-	cfg.MaxBody, cfg.MaxEventStreams = c.MaxBodyBytes, c.MaxStreams
+	cfg.MaxBody, cfg.MaxEventStreams = int(c.MaxBodyBytes), c.MaxStreams
 	cfg.MaxConns, cfg.MaxConnsPerIP = c.MaxConns, c.MaxConnsPerAddr
 	var err error
 	if cfg.RateLimits, err = c.rateLimits(); err != nil {

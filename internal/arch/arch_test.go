@@ -217,6 +217,7 @@ var alone = []struct {
 	{"github.com/robfig/cron", "schedules are the business of package modelconfig", []string{"internal/modelconfig"}},
 	{"github.com/anishathalye/porcupine", "histories are checked from outside", []string{"bench/chaos", "bench/chaos/"}},
 	{"go.opentelemetry.io/otel", "traces are behind package trace", []string{"internal/trace"}},
+	{"github.com/dustin/go-humanize", "sizes with units are settings", []string{"internal/app"}},
 	{"github.com/alecthomas/kong", "flags are the command's business", []string{"cmd/praetor", "cmd/praetor/internal/node", "internal/completion", "internal/app", "bench/"}},
 }
 

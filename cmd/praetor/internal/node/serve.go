@@ -30,7 +30,7 @@ func (c *Serve) Run(ctx context.Context, env *Environment) error {
 	if len(env.Unknown) > 0 {
 		log.Warn().Strs("variables", env.Unknown).Msg("these environment variables are no settings and have no effect; praetor serve --help has all settings")
 	}
-	limitMemory(c.MaxMemory)
+	limitMemory(int64(c.MaxMemory))
 	hangups := make(chan os.Signal, 1) // would end the process otherwise
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)

@@ -282,6 +282,33 @@ func TestLongLinesOfStreamsAreBounded(t *testing.T) {
 	waitFor(t, func() bool { return a.bodies.used.Load() == others })
 }
 
+// A stream also keeps the buffer of its largest result.
+func TestLargeResultsOfStreamsAreBounded(t *testing.T) {
+	a := startAPI(t)
+	rules := make([]string, 1000)
+	for i := range rules {
+		rules[i] = fmt.Sprintf(`{"field":"%s","operator":"gt","value":0,"points":1,"id":"%0250d"}`, strings.Repeat("f", 100), i)
+	}
+	id := a.create(`{"key":"m","name":"m","modelType":"scorecard","config":{"rules":[` + strings.Join(rules, ",") + `]}}`)
+	stream := func(want string) *wire {
+		c := a.dial()
+		fmt.Fprintf(c, "POST /api/v1/algorithm-models/%s/score-batch?explain=true HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nTransfer-Encoding: chunked\r\n\r\n3\r\n{}\n\r\n",
+			id, a.viewer, mediaNDJSON)
+		c.wantLine(want)
+		return c
+	}
+	first := stream(`{"index":0,"score":`)
+	counted := a.answers.used.Load()
+	if counted < keepBytes {
+		t.Fatalf("got %d bytes counted, want over %d", counted, keepBytes)
+	}
+	others := a.answers.most - counted
+	a.answers.take(sender{1, 2}, 0, others)
+	_ = stream(`{"index":0,"error":`).Close()
+	_ = first.Close()
+	waitFor(t, func() bool { return a.answers.used.Load() == others })
+}
+
 // Allow has the methods of the path itself, and not those of a pattern that it fits.
 func TestAllowOfAPathBesideAPattern(t *testing.T) {
 	a := startAPI(t)

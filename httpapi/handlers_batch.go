@@ -96,7 +96,7 @@ func (rq *request) batchRows(batch *scoring.Batch, refusal error) (count int, _ 
 				rq.results = append(rq.results, ',')
 			}
 			rq.results = rq.appendBatchScore(rq.results, batch, count, now)
-			refusal = rq.reserveResults()
+			refusal = rq.reserveResults(rq.results)
 		}
 		count++
 		// What the row took is free for the next one.
@@ -121,11 +121,11 @@ func (rq *request) checkBatchTime(scored int) error {
 
 // reserveResults counts the results of a batch while they grow. It counts their buffer, which
 // seldom changes, so few rows take a lock.
-func (rq *request) reserveResults() error {
-	if len(rq.results) > scoring.MaxAnswer {
+func (rq *request) reserveResults(results []byte) error {
+	if len(results) > scoring.MaxAnswer {
 		return scoring.ErrAnswerTooLarge
 	}
-	return rq.reserve(min(cap(rq.results), scoring.MaxAnswer))
+	return rq.reserve(min(cap(results), scoring.MaxAnswer))
 }
 
 // batchRow reads one row of a batch into the score memory.
@@ -232,7 +232,13 @@ func (b *batchStream) line() {
 		b.fail(err)
 		return
 	}
-	b.out = append(rq.appendBatchScore(b.out, &b.batch, b.index, rq.server.decisionTime()), '\n')
+	out := append(rq.appendBatchScore(b.out, &b.batch, b.index, rq.server.decisionTime()), '\n')
+	if err := rq.reserveResults(out); err != nil { // the stream would keep the buffer
+		b.ended = true
+		b.fail(err)
+		return
+	}
+	b.out = out
 	b.index++
 }
 

@@ -142,9 +142,7 @@ const fewExplained = 20
 
 func (s *Server) answerRanking(rq *request) error {
 	s.ask(rq, s.decisionTime())
-	if rq.idempotencyKey != "" {
-		rq.makeRepeatable()
-	}
+	rq.makeRepeatable()
 	if err := s.engine.Rank(rq.ctx, &rq.score.request, &rq.score.answer); err != nil {
 		return err
 	}
@@ -159,9 +157,12 @@ func (s *Server) answerRanking(rq *request) error {
 	return nil
 }
 
-// makeRepeatable gives all tries of a ranking one decision id and the same random draws, on every
-// node. Nothing is looked up, so the key with another request is another decision, not a conflict.
+// makeRepeatable gives all tries of a ranking with an idempotency key one decision id and the same random
+// draws, on every node. Nothing is looked up, so the key with another request is another decision, not a conflict.
 func (rq *request) makeRepeatable() {
+	if rq.idempotencyKey == "" {
+		return
+	}
 	h := sha256.New()
 	_, _ = fmt.Fprintf(h, "%q %q %q ", rq.tenant(), rq.about, rq.idempotencyKey)
 	_, _ = h.Write(rq.body)

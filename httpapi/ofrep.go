@@ -175,6 +175,7 @@ func (s *Server) evaluateFamily(rq *request, family string) error {
 	req, a := &rq.score.request, &rq.score.answer
 	req.Family = family
 	s.ask(rq, s.decisionTime())
+	rq.makeRepeatable()
 	var offer string
 	var propensity float64
 	if len(req.Offers) > 0 {
@@ -391,7 +392,7 @@ func (rq *request) evaluationContext(family bool) {
 		switch {
 		case rq.key == "targetingKey":
 			rq.serve.visitor = rq.str(1, maxName)
-		case (rq.key == "flags" || rq.key == "offers") && rq.null():
+		case (rq.key == "flags" || ofRanking(rq.key)) && rq.null():
 			// as if it were not there
 		case rq.key == "flags" && !family:
 			rq.serve.flags = []string{}
@@ -403,6 +404,10 @@ func (rq *request) evaluationContext(family bool) {
 		case rq.key == "offers" && family:
 			rq.score.byID = true
 			rq.offers()
+		case rq.key == "idempotencyKey" && family: // an SDK cannot send a header with one evaluation
+			rq.idempotencyKey = rq.str(1, maxName)
+		case rq.key == "dryRun" && family:
+			rq.score.request.DryRun = rq.boolean()
 		case family:
 			rq.Skip() // contextRow reads it
 		default:
@@ -413,6 +418,11 @@ func (rq *request) evaluationContext(family bool) {
 	if family && !rq.failed {
 		rq.score.request.Row, rq.score.request.CustomerID = rq.contextRow(begin), rq.serve.visitor
 	}
+}
+
+// ofRanking reports whether a field of a family's context belongs to the request, and not to the customer.
+func ofRanking(field string) bool {
+	return field == "offers" || field == "idempotencyKey" || field == "dryRun"
 }
 
 // contextRow reads a context, which begins there, as a row of features, without the
@@ -426,7 +436,7 @@ func (rq *request) contextRow(begin int) decision.Row {
 		key := rq.Text()
 		rq.frames[len(rq.frames)-1].key = key
 		switch name := rq.rowName("", key); {
-		case name == "targetingKey" || name == "offers":
+		case name == "targetingKey" || ofRanking(name):
 			rq.Skip()
 		case rq.Kind() == '{':
 			fields += rq.rowObject(name, start, 1)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/praetor-engine/praetor/internal/decision"
 )
 
 type flagSeen struct {
@@ -294,4 +296,48 @@ func TestALimitedKeyTakesNoFlagOfOthers(t *testing.T) {
 	}
 	rename(200, a.editor, own, "Checkout")
 	rename(200, team.Key, own, "Checkout") // no change
+}
+
+// Every page reads its flag twice and once more as a preview, and every second customer accepts.
+func TestAFlagThatIsReadTwiceIsOneDecision(t *testing.T) {
+	a := startAPI(t)
+	id := a.create(`{"key":"m","name":"banners","modelType":"contextual_bandit"}`)
+	a.stand(id, "challenger")
+	a.stand(id, "champion")
+	read := func(status int, more string) flagSeen {
+		return a.flag(status, a.service, "banners", `{"targetingKey":"c","age":40,"offers":["a","b","c"],`+more+`}`)
+	}
+	const pages = 20
+	for i := range pages {
+		page := fmt.Sprintf(`"idempotencyKey":"page-%d","dryRun":false`, i)
+		first, again := read(200, page), read(200, page)
+		if first.Metadata.DecisionID != again.Metadata.DecisionID {
+			t.Fatalf("the second read is %+v, want the decision of %+v", again, first)
+		}
+		if preview := read(200, `"dryRun":true`); preview.Value == nil || preview.Metadata.DecisionID != "" {
+			t.Fatalf("a dry run: got %+v, want an offer and no decision", preview)
+		}
+		if i%2 == 0 {
+			a.must(201, post, "/api/v1/respond", a.service, `{"decisionId":"`+first.Metadata.DecisionID+`","outcome":"accept"}`)
+		}
+	}
+	a.engine.Outcomes.RecordSilence(t.Context(), decision.TimeOf(time.Now().Add(2*time.Hour)))
+	var history struct {
+		Data []struct {
+			Outcome    string
+			Attributes map[string]any
+		}
+	}
+	a.must(200, get, "/api/v1/interaction-history?limit=100", a.viewer, "").into(t, &history)
+	got := map[string]int{}
+	for _, row := range history.Data {
+		if got[row.Outcome]++; len(row.Attributes) != 1 {
+			t.Fatalf("got the attributes %v, want the age alone", row.Attributes)
+		}
+	}
+	if len(got) != 2 || got["accept"] != pages/2 || got[decision.NoResponse] != pages/2 {
+		t.Errorf("got the outcomes %v, want %d yeses and as many silences", got, pages/2)
+	}
+	read(400, `"idempotencyKey":7`)
+	read(400, `"dryRun":"yes"`)
 }

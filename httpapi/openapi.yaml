@@ -1610,7 +1610,7 @@ paths:
       x-role: service or viewer
       summary: Score many customers
       description: |
-        A JSON body holds up to 10 000 rows and 8 MiB, and its answer up to 64 MiB (413 beyond that). A batch that is not scored after 30 seconds is 413 too; an external_endpoint gives its fallback for the rest. As `application/x-ndjson` rows and results are streamed, one line for each line, without a bound on their number: read the answer while sending. A line that is not valid, or of more than 1 MiB, gets an error object in its place.
+        A JSON body holds up to 10 000 rows and 8 MiB, and its answer up to 64 MiB (413 beyond that). A batch that is not scored after 30 seconds is 413 too; an external_endpoint gives its fallback for the rest. As `application/x-ndjson` rows and results are streamed, one line for each line, without a bound on their number: read the answer while sending. A line that is not valid, or of more than 1 MiB, gets an error object in its place. If the node has no memory for a long line or a large result, an error object ends the stream: send the rows from its `index` on again.
 
         The scores do not count in the model's monitoring, unless `served=true` says that customers are served by them.
       parameters:
@@ -4751,6 +4751,8 @@ components:
         targetingKey: {type: string, minLength: 1, maxLength: 255, description: the visitor or customer}
         flags: {type: [array, "null"], maxItems: 100, items: {type: string, minLength: 1, maxLength: 255}, description: "of a bulk evaluation: the optimizations that are shown, by id or name"}
         offers: {type: [array, "null"], maxItems: 1000, items: {anyOf: [{type: string, minLength: 1, maxLength: 255}, {$ref: "#/components/schemas/Offer"}]}, description: "for a family: the offers to choose from"}
+        idempotencyKey: {type: [string, "null"], minLength: 1, maxLength: 255, description: "for a family: the id of one showing, such as a page view. All reads with this context are one decision; without it each read is one"}
+        dryRun: {type: [boolean, "null"], description: "for a family: the read is no decision, such as for a preview"}
       additionalProperties: true
     Flag:
       type: object

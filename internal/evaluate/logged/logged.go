@@ -14,7 +14,7 @@
 // failed. The decision is left out as overridden only if the client reports what it
 // shows: one of these outcomes is an impression, or Options.Answered says so.
 //
-// Of several outcomes the one with the greatest reward counts. Without a table of
+// Of several outcomes the greatest gain and the greatest cost count. Without a table of
 // rewards a positive outcome is 1 and any other 0. A decision without an outcome
 // that counts is worth 0, unless it is to be left out.
 package logged
@@ -346,7 +346,7 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 		return false
 	}
 	chosen, counted, other := d.Candidates[d.Choice].OfferID, 0, 0
-	best, reportsShown := math.Inf(-1), o.Answered
+	gain, cost, reportsShown := 0.0, 0.0, o.Answered
 	for i := range l.outcomes[d.ID] {
 		x := &l.outcomes[d.ID][i]
 		if x.family != d.Family || o.Window > 0 && x.at > decision.Time(d.At)+decision.Time(o.Window.Milliseconds()) {
@@ -356,7 +356,8 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 		case x.offer == chosen || x.offer == "":
 			counted++
 			l.log.Types[x.kind]++
-			best = max(best, o.Rewards.of(x))
+			worth := o.Rewards.of(x)
+			gain, cost = max(gain, worth), max(cost, -worth)
 		case slices.ContainsFunc(d.Candidates, func(c evaluate.Candidate) bool { return c.OfferID == x.offer }):
 			other++
 			reportsShown = reportsShown || x.kind == "impression"
@@ -376,7 +377,7 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 		}
 	default:
 		l.log.Outcomes += counted
-		d.Reward = best
+		d.Reward = gain - cost
 	}
 	if d.Reward != 0 {
 		l.log.Rewarded++

@@ -241,3 +241,24 @@ func TestTheTenantsOfANodeAreNotMixed(t *testing.T) {
 		t.Errorf("folders that are named: got %d decisions, %v, want 2", len(all), err)
 	}
 }
+
+func TestNoOutcomeHidesACost(t *testing.T) {
+	rewards := Rewards{"click": {Value: 0.5}, "accept": {Value: 1}, "dismiss": {Value: -1}, "complaint": {Value: -5}}
+	for _, tt := range []struct {
+		kinds []string
+		want  float64
+	}{
+		{[]string{"impression", "complaint"}, -5},
+		{[]string{"complaint", "dismiss"}, -5},
+		{[]string{"impression", "click", "accept", "complaint"}, -4},
+		{[]string{"accept", "click"}, 1},
+	} {
+		lines := [][]byte{choose("d", 1)}
+		for i, kind := range tt.kinds {
+			lines = append(lines, respond(uint64(i+1), "d", "a", kind, decision.Neutral, 2))
+		}
+		if all, _ := load(t, write(t, lines...), Options{Rewards: rewards}); all["d"].Reward != tt.want {
+			t.Errorf("%v: got the reward %v, want %v", tt.kinds, all["d"].Reward, tt.want)
+		}
+	}
+}

@@ -201,12 +201,19 @@ const wholeBetas = 10
 // own: one depends on the other like a logistic function.
 const widest = 2.5
 
+// straight is the logit below which the two axes differ only by a constant. The tail of a tiny α
+// is about 20/α long there: far too long for panels of a fixed width.
+const straight = -25
+
 // width returns how wide a panel may be that ends at y.
 func (c *contender) width(y float64) float64 {
 	if c.ratio == 1 {
 		return c.step(y)
 	}
 	own := c.own(y)
+	if max(y, own) < straight {
+		return c.step(own)
+	}
 	if c.edge && !(own < c.right) {
 		own = c.right // a tail that is smooth in x needs no panels of its own
 	}

@@ -27,6 +27,8 @@ type TrainOptions struct {
 	// Memory bounds the bytes of the names and values that a training counts, and of the rows
 	// that it caches; 0: any.
 	Memory int
+	// Before is the model as it scores now; may be nil.
+	Before View
 }
 
 // CheckMemory ends a training whose names and values take more bytes than TrainOptions.Memory.

@@ -147,6 +147,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	}
 	trained, err := s.trainer(spec.Type)(ctx, spec, data, learn.TrainOptions{
 		Seed: through, Progress: j.Report, PlainSets: s.Level() < command.LevelSets, Memory: int(s.Memory.Limit / memoryPart),
+		Before: mr.Actor.Published().View,
 	})
 	if err != nil {
 		return err

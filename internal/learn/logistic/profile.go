@@ -2,6 +2,7 @@ package logistic
 
 import (
 	"math"
+	"strconv"
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -27,6 +28,7 @@ const (
 type profile struct {
 	inputs *encode.Inputs
 	fields map[string]*fieldProfile
+	codes  map[string]bool // see codedFields
 	// The first row's fields in order: rows mostly have the same fields, so the
 	// next field is usually the one that followed last time.
 	order                        []*fieldProfile
@@ -41,6 +43,7 @@ type fieldProfile struct {
 	numbers int // values that are numbers or booleans
 	texts   int // values that are texts or members of sets
 	set     bool
+	codes   bool    // its numbers are categories
 	mean    float64 // of the numbers
 	m2      float64 // sum of their squared deviations from the mean
 	sample  encode.Spread
@@ -50,8 +53,31 @@ type fieldProfile struct {
 	counts  encode.Counter
 }
 
-func newProfile(spec *learn.Spec) *profile {
-	return &profile{inputs: encode.NewInputs(spec), fields: make(map[string]*fieldProfile)}
+func newProfile(spec *learn.Spec, before learn.View) *profile {
+	return &profile{inputs: encode.NewInputs(spec), fields: make(map[string]*fieldProfile), codes: codedFields(before)}
+}
+
+// codedFields returns the fields whose numbers a model takes as categories, as one does that
+// was imported with a OneHotEncoder. A training does the same.
+func codedFields(v learn.View) map[string]bool {
+	codes := map[string]bool{}
+	if t, ok := v.(*table); ok {
+		for i := range t.fields {
+			f := &t.fields[i]
+			for value := range f.categories {
+				if !f.numeric && isNumber(value) {
+					codes[f.name] = true
+					break
+				}
+			}
+		}
+	}
+	return codes
+}
+
+func isNumber(text string) bool {
+	x, err := strconv.ParseFloat(text, 64)
+	return err == nil && !math.IsNaN(x) && !math.IsInf(x, 0)
 }
 
 func (p *profile) add(ex *learn.Example) {
@@ -84,7 +110,7 @@ const maxUnused = 1000
 func (p *profile) field(name string) *fieldProfile {
 	fp := p.fields[name]
 	if fp == nil {
-		fp = &fieldProfile{name: strings.Clone(name), used: p.inputs.Uses(name), counts: encode.Counter{}, sample: encode.Spread{Most: sampled}}
+		fp = &fieldProfile{name: strings.Clone(name), used: p.inputs.Uses(name), codes: p.codes[name], counts: encode.Counter{}, sample: encode.Spread{Most: sampled}}
 		if fp.used || len(p.fields) < maxUnused {
 			p.fields[fp.name] = fp
 			p.bytes += encode.FieldBytes + len(name)
@@ -105,20 +131,21 @@ func (fp *fieldProfile) add(f *decision.Field) (grown int) {
 			fp.least, fp.most = f.Num, f.Num
 		}
 		fp.least, fp.most = min(fp.least, f.Num), max(fp.most, f.Num)
-		if fp.texts > fp.numbers { // most likely a field of categories
+		if fp.codes || fp.texts > fp.numbers { // most likely a field of categories
 			var text [32]byte
 			grown += fp.counts.Count(string(encode.AppendCategory(text[:0], f)))
 		}
 	case decision.Text, decision.Member:
 		fp.texts++
+		fp.codes = fp.codes && !isNumber(f.Text) // or the model's categories may come from numbers that were sent as text
 		fp.set = fp.set || f.Kind == decision.Member
 		grown = fp.counts.Count(f.Text)
 	}
 	return grown
 }
 
-// numeric reports whether most values of the field are numbers.
-func (fp *fieldProfile) numeric() bool { return fp.numbers > fp.texts }
+// numeric reports whether most values of the field are numbers, and no codes.
+func (fp *fieldProfile) numeric() bool { return !fp.codes && fp.numbers > fp.texts }
 
 // bound returns the bounds of the numbers. Where one of them is beyond, as an
 // outlier or a code for "unknown", mean and deviation become those of the sampled

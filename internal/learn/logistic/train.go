@@ -68,7 +68,7 @@ const (
 // it remembers of the rows or from a second scan.
 func (t *training) read(ctx context.Context, spec *learn.Spec, src learn.Source) error {
 	const op = "logistic.Train"
-	p := newProfile(spec)
+	p := newProfile(spec, t.opts.Before)
 	remembered := examplecache.New(t.remember, p.inputs.Uses)
 	if err := src.Scan(ctx, func(ex *learn.Example) error {
 		p.add(ex)

@@ -333,3 +333,49 @@ func BenchmarkTrain(b *testing.B) {
 		})
 	}
 }
+
+// regions are rows in which the even regions accept.
+type regions struct{ asText int } // so many rows have the region as text
+
+func (r regions) Scan(_ context.Context, f func(*learn.Example) error) error {
+	for i := range 1200 {
+		region := decision.Field{Name: "region", Kind: decision.Number, Num: float64(i % 12)}
+		if i < r.asText {
+			region = decision.Field{Name: "region", Kind: decision.Text, Text: fmt.Sprint(i % 12)}
+		}
+		if err := f(&learn.Example{ID: decision.InteractionID{Index: uint64(i + 1)}, Row: decision.Row{region}, Positive: i%2 == 0, Weight: 1}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func TestCodesOfAnImportStayCategories(t *testing.T) {
+	imported, err := New(learn.Spec{}, json.RawMessage(`{"weights":{"region=2":0.5,"region=3":-0.5}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	retrain := func(before learn.View, src regions) *table {
+		trained, err := Train(t.Context(), learn.Spec{}, src, learn.TrainOptions{Seed: 1, Before: before})
+		if err != nil {
+			t.Fatal(err)
+		}
+		tab, err := decodeState(string(trained.State))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return tab
+	}
+	first := retrain(imported.Publish(), regions{})
+	for _, tab := range []*table{first, retrain(first, regions{})} {
+		if f := tab.find("region"); f.numeric || len(f.categories) != 12 || f.categories["10"] < f.categories["11"]+1 {
+			t.Errorf("got %+v, want 12 categories, the even ones higher", f)
+		}
+	}
+	if !retrain(nil, regions{}).find("region").numeric {
+		t.Error("a new model takes numbers as categories")
+	}
+	if !retrain(first, regions{asText: 100}).find("region").numeric {
+		t.Error("a number that was sent as text for a while stays a category")
+	}
+}

@@ -95,11 +95,18 @@ func (b *bodyReader) takeBuffer(buf []byte, from func() sender) bool {
 	return true
 }
 
-// takeDecoded counts n more bytes for what a large body is decoded to, until free. It counts at
-// most up to a key's share, so that every body has room alone.
+// takeDecoded counts n more bytes for what a large body is decoded to.
 func (b *bodyReader) takeDecoded(n int) error {
-	n = min(n, int(b.budget.most/2)-b.taken)
-	if b.taken == 0 || n <= 0 {
+	if b.taken == 0 {
+		return nil
+	}
+	return b.takeMore(n)
+}
+
+// takeMore counts n more bytes until free. It counts at most up to a key's share, so that every
+// body has room alone.
+func (b *bodyReader) takeMore(n int) error {
+	if n = min(n, int(b.budget.most/2)-b.taken); n <= 0 {
 		return nil
 	}
 	if !b.budget.take(b.from, int64(b.taken), int64(n)) {
@@ -107,6 +114,22 @@ func (b *bodyReader) takeDecoded(n int) error {
 	}
 	b.taken += n
 	return nil
+}
+
+// expansion returns the core.Write.Budget of a request. It counts in steps of keepBytes, so an
+// ordinary request takes no lock.
+func (rq *request) expansion() func(bytes int) error {
+	uncounted := 0
+	return func(bytes int) error {
+		if uncounted += bytes; uncounted < keepBytes {
+			return nil
+		}
+		if rq.stream.taken == 0 {
+			rq.stream.from = rq.receiver()
+		}
+		bytes, uncounted = uncounted, 0
+		return rq.stream.takeMore(bytes)
+	}
 }
 
 // free gives the memory of a body back to the budget.

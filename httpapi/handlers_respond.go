@@ -87,7 +87,9 @@ func (s *Server) respondBulk(rq *request) error {
 	if len(mem.inputs) > 0 {
 		rq.shareKey()
 		identify(mem.inputs)
-		results, receipt, err := s.engine.Outcomes.Respond(rq.ctx, rq.write(), s.clusterTime(), mem.inputs, mem.results[:0])
+		w := rq.write()
+		w.Budget = rq.expansion()
+		results, receipt, err := s.engine.Outcomes.Respond(rq.ctx, w, s.clusterTime(), mem.inputs, mem.results[:0])
 		mem.results = results
 		if err != nil {
 			return err

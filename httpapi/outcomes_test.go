@@ -256,3 +256,32 @@ func TestTheHistoryHasTheFamily(t *testing.T) {
 		t.Errorf("got %+v, want one outcome of the family cards", history.Data)
 	}
 }
+
+// A small body can stand for much: outcomes get the attributes of their decision, and a reward
+// without an optimization goes to all that have its name.
+func TestWhatAWriteAddsCountsAsItsBody(t *testing.T) {
+	a := startAPI(t)
+	id := a.create(fmt.Sprintf(banditBody, "b"))
+	var ranking struct{ DecisionID string }
+	a.must(200, post, "/api/v1/algorithm-models/"+id+"/score-offer-set", a.service,
+		`{"customerId":"c","customerAttributes":{"a":"`+strings.Repeat("x", 4000)+`"},"offers":[{"id":"o"}]}`).into(t, &ranking)
+	for range 10 {
+		a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	}
+	for path, body := range map[string]func(n int) string{
+		"/api/v1/respond/bulk": func(n int) string {
+			return `{"outcomes":[` + strings.Repeat(`,{"decisionId":"`+ranking.DecisionID+`","outcome":"impression"}`, n)[1:] + `]}`
+		},
+		"/api/v2/ingest/rewards": func(n int) string {
+			return `{"events":[` + strings.Repeat(`,{"anonymous_id":"v","name":"signup"}`, n)[1:] + `]}`
+		},
+	} {
+		others := a.bodies.most - firstRead
+		a.bodies.take(sender{1, 2}, 0, others)
+		a.must(200, post, path, a.service, body(2))
+		a.must(503, post, path, a.service, body(100))
+		a.bodies.free(sender{1, 2}, others)
+		a.must(200, post, path, a.service, body(100))
+		waitFor(t, func() bool { return a.bodies.used.Load() == 0 })
+	}
+}

@@ -25,6 +25,7 @@ func (s *Server) ingest(rq *request, rewards bool) error {
 		return err
 	}
 	w := rq.write()
+	w.Budget = rq.expansion()
 	keyEvents(events, &w)
 	r, receipt, err := s.engine.Optimizations.Ingest(rq.ctx, w, rewards, events, s.clusterTime())
 	if err != nil {

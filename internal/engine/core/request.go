@@ -35,6 +35,16 @@ type Write struct {
 	Fingerprint    uint64 // hash of method, path and body, for the idempotency key
 	// Credential is the caller's raw key, only where the answer has a secret. It is never stored.
 	Credential string
+	// Budget takes memory for the time of the request, or refuses that; nil: there is no bound.
+	Budget func(bytes int) error
+}
+
+// Take takes memory for what a write adds to its request, which may be far more than the body.
+func (w *Write) Take(bytes int) error {
+	if w.Budget == nil {
+		return nil
+	}
+	return w.Budget(bytes)
 }
 
 // Receipt is the result of a write.

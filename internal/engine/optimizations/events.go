@@ -55,6 +55,7 @@ func (s *Optimizations) Ingest(ctx context.Context, w core.Write, rewards bool, 
 	var result IngestResult
 	b := command.AppendHeader(nil, w.Header(command.KindRecordEvents))
 	var places []int
+	byName := map[string]int{} // rewards without an optimization
 	for i := range events {
 		in := &events[i]
 		event, err := optimization.Event{}, in.Err
@@ -70,9 +71,15 @@ func (s *Optimizations) Ingest(ctx context.Context, w core.Write, rewards bool, 
 		}
 		b = event.Append(b)
 		places = append(places, i)
+		if event.Name != "" {
+			byName[event.Name]++
+		}
 	}
 	if len(places) == 0 {
 		return result, core.Receipt{}, nil
+	}
+	if err := w.Take(rewardBytes * s.copies(w.Principal.TenantID, byName)); err != nil {
+		return IngestResult{}, core.Receipt{}, err
 	}
 	receipt, outcomes, err := s.proposeEvents(ctx, w.Principal.TenantID, b)
 	if err != nil {
@@ -90,6 +97,22 @@ func (s *Optimizations) Ingest(ctx context.Context, w core.Write, rewards bool, 
 	}
 	slices.SortFunc(result.Rejected, func(a, b IngestRejection) int { return cmp.Compare(a.Index, b.Index) })
 	return result, receipt, nil
+}
+
+// rewardBytes is about what a reward of a new visitor takes in one optimization.
+const rewardBytes = 350
+
+// copies returns how many events come of rewards that go to every optimization with their name.
+func (s *Optimizations) copies(tenant string, byName map[string]int) (n int) {
+	if len(byName) == 0 {
+		return 0
+	}
+	for _, rt := range s.Machine.Directory.Optimizations() {
+		if o := rt.Record(); rt.TenantID == tenant && o.Status != optimization.Archived {
+			n += byName[o.TrainingDataConfig.Reward.Name]
+		}
+	}
+	return n
 }
 
 func (s *Optimizations) proposeEvents(ctx context.Context, tenant string, b []byte) (core.Receipt, []optimization.Outcome, error) {

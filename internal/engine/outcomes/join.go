@@ -33,7 +33,8 @@ var errAmbiguous = &decision.Error{Kind: decision.KindConflict, Reason: "decisio
 
 // join completes outcomes by their decisions: what an outcome brings itself wins. It returns
 // the errors of those that may not have the decision; they are left as they are.
-func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Principal, outcomes []machine.OutcomeInput) (refused map[*decision.Outcome]error) {
+func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, w *core.Write, outcomes []machine.OutcomeInput) (refused map[*decision.Outcome]error, _ error) {
+	by := &w.Principal
 	scope, running := by.Scope, s.experimentsOf(t.ID, by.Scope)
 	take := func(q *search) {
 		if err := s.take(q, by, &running); err != nil {
@@ -56,7 +57,11 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Princi
 			continue
 		}
 		q := search{Question: questionOf(o, by, &running), outcome: o}
-		if q.best = s.pending.Seek(t.Ordinal, t.ID, &q.Question); q.certain() {
+		q.best = s.pending.Seek(t.Ordinal, t.ID, &q.Question)
+		if err := w.Take(joinedBytes(&q.best)); err != nil {
+			return nil, err
+		}
+		if q.certain() {
 			take(&q)
 		} else {
 			elsewhere = append(elsewhere, q)
@@ -66,6 +71,9 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Princi
 		s.askElsewhere(ctx, t, elsewhere)
 	}
 	for i := range elsewhere {
+		if err := w.Take(joinedBytes(&elsewhere[i].best)); err != nil {
+			return nil, err
+		}
 		take(&elsewhere[i])
 		o := elsewhere[i].outcome
 		if o.Lost() {
@@ -78,7 +86,18 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, by *core.Princi
 	for i := range outcomes {
 		s.placeUnknown(t.ID, &outcomes[i].Outcome)
 	}
-	return refused
+	return refused, nil
+}
+
+// joinedBytes estimates the memory that a decision adds to an outcome until it is recorded.
+func joinedBytes(m *pending.Match) (n int) {
+	const copies, fieldBytes = 4, 48 // joined, encoded, in the log, applied
+	for _, row := range [...]decision.Row{m.Row, m.Offer} {
+		for i := range row {
+			n += fieldBytes + len(row[i].Name) + len(row[i].Text)
+		}
+	}
+	return copies * n
 }
 
 // UnknownFamily is the family of outcomes whose model does not exist.

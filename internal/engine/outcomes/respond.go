@@ -41,7 +41,10 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 	if err := s.awaitModels(ctx, t.ID, outcomes); err != nil {
 		return dst, core.Receipt{}, err
 	}
-	refused := s.join(ctx, t, &w.Principal, outcomes)
+	refused, err := s.join(ctx, t, &w, outcomes)
+	if err != nil {
+		return dst, core.Receipt{}, err
+	}
 	from := len(dst)
 	valid := 0
 	for i := range outcomes {

@@ -14,6 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/engine/optimizations"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/pending"
@@ -237,4 +238,23 @@ func TestTenantsTogetherDoNotOverfillANode(t *testing.T) {
 			t.Errorf("one of %d tenants changes a model beyond the margin: %v, want it refused", tenants, err)
 		}
 	}
+}
+
+// A reward without an optimization is stored once for each that has its name.
+func TestRewardsForManyOptimizationsMustFitTheQuota(t *testing.T) {
+	n := fresh(t, func(c *Config) { c.MaxMemory = 0 })
+	n.newTenant("quiet")
+	var reward string
+	for range 10 {
+		reward = n.optimization(page("mab", 0)).TrainingDataConfig.Reward.Name
+	}
+	events := make([]optimizations.IngestEvent, optimizations.MaxEvents)
+	for i := range events {
+		events[i] = optimizations.IngestEvent{AnonymousID: fmt.Sprint("v", i), RewardName: reward, Value: 1}
+	}
+	n.Memory.Room.Store(n.Machine.Shares.Charged()*2 + 1<<20)
+	if _, _, err := n.Optimizations.Ingest(n.ctx, n.w(), true, events, now()); !core.OverQuota(err) {
+		t.Errorf("%d rewards: got %v, want tenant_memory", len(events), err)
+	}
+	n.ingest(true, events[:50])
 }

@@ -78,7 +78,7 @@ func (s *Optimizations) Ingest(ctx context.Context, w core.Write, rewards bool, 
 	if len(places) == 0 {
 		return result, core.Receipt{}, nil
 	}
-	if err := w.Take(rewardBytes * s.copies(w.Principal.TenantID, byName)); err != nil {
+	if err := s.admitCopies(&w, byName); err != nil {
 		return IngestResult{}, core.Receipt{}, err
 	}
 	receipt, outcomes, err := s.proposeEvents(ctx, w.Principal.TenantID, b)
@@ -102,17 +102,21 @@ func (s *Optimizations) Ingest(ctx context.Context, w core.Write, rewards bool, 
 // rewardBytes is about what a reward of a new visitor takes in one optimization.
 const rewardBytes = 350
 
-// copies returns how many events come of rewards that go to every optimization with their name.
-func (s *Optimizations) copies(tenant string, byName map[string]int) (n int) {
+// admitCopies makes sure that there is memory for rewards that go to every optimization with their name.
+func (s *Optimizations) admitCopies(w *core.Write, byName map[string]int) error {
 	if len(byName) == 0 {
-		return 0
+		return nil
 	}
+	tenant, bytes := w.Principal.TenantID, 0
 	for _, rt := range s.Machine.Directory.Optimizations() {
 		if o := rt.Record(); rt.TenantID == tenant && o.Status != optimization.Archived {
-			n += byName[o.TrainingDataConfig.Reward.Name]
+			bytes += rewardBytes * byName[o.TrainingDataConfig.Reward.Name]
 		}
 	}
-	return n
+	if err := s.Memory.Admit(tenant, int64(bytes)); err != nil {
+		return err
+	}
+	return w.Take(bytes)
 }
 
 func (s *Optimizations) proposeEvents(ctx context.Context, tenant string, b []byte) (core.Receipt, []optimization.Outcome, error) {

@@ -86,7 +86,7 @@ func TestValuedPropensityAgainstChoices(t *testing.T) {
 		{{shapes{1, 1}, 1}, {shapes{1, 1}, 2}, {shapes{1, 1}, 3}, {shapes{1, 1}, 3}, {shapes{1, 1}, 0}},
 		{{shapes{1e-3, 1e-3}, 1}, {shapes{1e-3, 2e-3}, 2}, {shapes{5, 1}, 1}, {shapes{0.1, 0.01}, 2}},
 		{{shapes{1e-4, 1}, 1e-6}, {shapes{1e-4, 3}, 1e6}, {shapes{2e-4, 1}, 1}},
-		{{shapes{1e-9, 1e-9}, 10}, {shapes{1e-9, 1e-9}, 20}, {shapes{1e-9, 1e-9}, 30}}, // took hours
+		{{shapes{1e-9, 1e-9}, 10}, {shapes{1e-9, 1e-9}, 20}, {shapes{1e-9, 1e-9}, 30}}, // tails of about 2e10
 		{{shapes{1e-9, 1e12}, 1e-9}, {shapes{2e-9, 1}, 1e9}, {shapes{1e-8, 1e-9}, 1}},
 		{{shapes{0.3, 30}, 5}, {shapes{2, 200}, 5.5}, {shapes{1e6, 1e8}, 6}},
 		{{shapes{2, 0.01}, 1}, {shapes{3, 0.02}, 1}, {shapes{1e8, 10}, 1.0000001}, {shapes{1, 1e-9}, 0.9}},

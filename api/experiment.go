@@ -127,6 +127,9 @@ type VariantResult struct {
 	// DaysWarning is nil unless some days put the comparison with the champion in doubt. Anytime is then
 	// not conclusive, and the variant is not promoted.
 	DaysWarning *DaysWarning `json:"daysWarning,omitempty"`
+	// EarlyUntil is set where yeses that are still to come could change the comparison with the champion. Anytime
+	// is then not conclusive. It is the latest time at which that ends.
+	EarlyUntil Time `json:"earlyUntil,omitzero"`
 	// ResetAt is when the variant's model, or the champion, was reset, restored or replaced by hand, if most of
 	// that model's samples are from before. Anytime is then not conclusive, unless the experiment had ended.
 	ResetAt Time `json:"resetAt,omitzero"`
@@ -243,6 +246,8 @@ func (v *VariantResult) verdict() string {
 		return "late answers could change it"
 	case v.DaysWarning != nil:
 		return "its days put it in doubt"
+	case v.EarlyUntil != 0:
+		return "too early: yeses may still come"
 	case v.Value != nil && v.Value.Missing:
 		return ofRate + ", values are missing"
 	case v.ValueInDoubt():

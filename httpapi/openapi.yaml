@@ -7288,6 +7288,7 @@ components:
         value: {$ref: "#/components/schemas/VariantValue"}
         late: {$ref: "#/components/schemas/LateAnswers"}
         daysWarning: {$ref: "#/components/schemas/DaysWarning"}
+        earlyUntil: {type: string, format: date-time, description: "present if yeses that are still to come could change the comparison with the champion, in a young experiment that ignores silence. `anytime` is then not conclusive. It is the latest time at which that ends; most verdicts come much sooner"}
         resetAt: {type: string, format: date-time, description: "when this variant's model, or the champion, was last reset, restored or replaced by hand, if most of that model's samples are of that day or before. `anytime` is then not conclusive, unless the experiment had ended; absent otherwise"}
         endpoint: {$ref: "#/components/schemas/EndpointDecisions"}
         degradedWarning: {type: boolean, description: "true if there is no verdict, and 1 % or more of the samples of this variant and the champion may be of degraded decisions. These could explain or hide a difference; absent otherwise"}

@@ -183,6 +183,9 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 		if v.DaysWarning != nil {
 			fmt.Fprintf(w, "\ndays         %s\n", v.DaysWarning)
 		}
+		if v.EarlyUntil != 0 {
+			fmt.Fprintf(w, "\ntoo early    %s: the variant that is behind may have customers who take longer to say yes; this check ends by %s\n", v.Variant, moment(v.EarlyUntil))
+		}
 		if v.SharedLearning != "" {
 			fmt.Fprintf(w, "\nlearning     %s: %s\n", v.Variant, v.SharedLearning)
 		}

@@ -66,3 +66,37 @@ func TestDaysHoldBackAPromotion(t *testing.T) {
 		})
 	}
 }
+
+// The champion's customers buy as often as the challenger's, but have not done so yet.
+func TestSlowYesesHoldBackAPromotion(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	champion, challenger := n.rivals()
+	x := n.experiment(definition("e", "active", champion.ID, 50, challenger.ID, 50))
+	n.alter(x.ID, `{"autoPromote":true,"promoteAfterDays":0}`)
+	const customers = 800
+	var quick, slow []machine.OutcomeInput
+	for i := range customers {
+		o := outcome([...]string{"click", "dismiss", "dismiss"}[i%3], fmt.Sprint("c", i), "o")
+		if _, o.ModelID = n.variant(o.CustomerID); o.ModelID == champion.ID && i%3 == 0 {
+			slow = append(slow, o)
+		} else {
+			quick = append(quick, o)
+		}
+	}
+	n.assignedHere(customers)
+	n.record(quick...)
+	if v := n.results(x.ID).Variants[1]; v.Verdict() != "too early: yeses may still come" || len(v.HeldBack) != 1 || v.HeldBack[0].Reason != "too_early" {
+		t.Errorf("got %q, held back by %+v, want too early", v.Verdict(), v.HeldBack)
+	}
+	if n.Experiments.PromoteWinners(n.ctx, now()); n.get(challenger.ID).RegistryStatus == decision.RegistryChampion {
+		t.Fatal("the quicker challenger was promoted")
+	}
+	if got := n.resultsAt(x.ID, now()+12*oneHour).Variants[1].Verdict(); got != "better" {
+		t.Errorf("twelve windows later, without these yeses: got %q, want better", got)
+	}
+	n.record(slow...)
+	if got := n.results(x.ID).Variants[1].Verdict(); got != "no difference yet" {
+		t.Errorf("with all yeses: got %q, want no difference yet", got)
+	}
+}

@@ -22,7 +22,7 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 			leader, other = champion, i
 		}
 		count := func(of int, c daycheck.Count) Count {
-			return Count{Samples: uint64(c.Trials), Positives: uint64(c.Positives), designEffect: r.dayEffects[of]}
+			return Count{Samples: uint64(c.Trials), Positives: uint64(c.Positives), designEffect: r.counts[of].dayEffect()}
 		}
 		pair := daycheck.Pair{Leader: r.byDay(days, leader), Rival: r.byDay(days, other), Shows: func(a, b daycheck.Count) bool {
 			rest := count(leader, a).anytime(count(other, b), r.level)
@@ -56,7 +56,7 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 func undecide(a *Anytime) { *a = either(*a, Anytime{PValue: 1}) }
 
 func (r *Results) byDay(days []api.TrialDay, variant int) []daycheck.Count {
-	counts, effect := make([]daycheck.Count, len(days)), max(r.dayEffects[variant], 1)
+	counts, effect := make([]daycheck.Count, len(days)), r.counts[variant].dayEffect()
 	for i, d := range days {
 		for _, f := range d.Variants {
 			if n := float64(f.Samples); f.Variant == r.Variants[variant].Variant {

@@ -108,6 +108,8 @@ func verdictHolds(h holds, r *Results, v *VariantResult) holds {
 		return h.and("late_answers", "late answers could change the verdict; make the reward window longer, and start a new experiment")
 	case v.DaysWarning != nil:
 		return h.and("days", "some days put the verdict in doubt; check that the answers of all variants arrive")
+	case v.EarlyUntil != 0:
+		return h.and("too_early", "the variant that is behind may still get yeses for its newest decisions; let the experiment run")
 	case !v.Anytime.Conclusive && r.Answers.Warning:
 		return h.and("undecided", "lost or extra answers could explain the difference; check that the answers of all variants arrive, and none from outside the experiment")
 	case !v.Anytime.Conclusive:

@@ -28,6 +28,7 @@ type Count struct {
 	// Decisions are those of a model with an endpoint.
 	Decisions Decisions
 
+	customers    float64 // Assigned, scaled from the stable buckets to all
 	designEffect float64 // of Tally; 0 is 1
 	// The dispersions of the numbers of samples and of positive ones, of Tally; 0 is 1.
 	dispersion, positiveDispersion float64
@@ -40,6 +41,9 @@ type Count struct {
 // effect returns the design effect: the factor between the variance of the rate and
 // that of independent samples.
 func (c Count) effect() float64 { return max(c.designEffect, 1) }
+
+// dayEffect returns the design effect of the variant's days, which have the excess too.
+func (c Count) dayEffect() float64 { return max(c.effect(), c.wholeEffect) }
 
 // MinSamples is how many samples a variant needs before it is judged.
 const MinSamples = 100
@@ -62,7 +66,7 @@ type Results struct {
 	MixedSplits  bool  `json:"mixedSplits,omitempty"` // see Plan.Mixed
 
 	level      float64   // of one comparison
-	dayEffects []float64 // the design effects of the variants' days, which have the excess too
+	counts     []Count   // of each variant
 	buckets    []float64 // of each variant
 	dispersion float64   // of the numbers of samples: the largest of the variants, and at least 1
 }
@@ -97,7 +101,8 @@ func (p *Plan) Evaluate(counts []Count) Results {
 			}
 		}
 		results.Variants = append(results.Variants, r)
-		results.dayEffects = append(results.dayEffects, max(c.effect(), c.wholeEffect))
+		c.customers = float64(c.Assigned) * float64(v.End-v.First) / float64(max(v.stable, 1))
+		results.counts = append(results.counts, c)
 		results.buckets, results.dispersion = append(results.buckets, float64(v.End-v.First)), max(results.dispersion, c.dispersion)
 	}
 	results.SRM.ChiSquare, results.SRM.PValue = ChiSquare(assigned, shares)

@@ -298,6 +298,14 @@ state("a test names the decisions that an endpoint did not make", async ({ page,
   assert.doesNotMatch(text, /Make New the champion/);
 });
 
+state("a young test waits for slow yeses", async ({ page, api, says }) => {
+  const { id } = await experiment(api, { Old: 10, New: 40 }, 300), json = await api("GET", `v1/experiments/${id}/results?by=day`);
+  Object.assign(json.variants[1], { earlyUntil: "2030-01-01T00:00:00.000Z", anytime: { lower: -0.1, upper: 0.7, pValue: 1, conclusive: false } });
+  await page.route(`**/${id}/results*`, (r) => r.fulfill({ json }));
+  const text = await says(`tests/${id}`, /Not decided: yeses may still come/, /Let the test run/, /no, yeses may still come/);
+  assert.doesNotMatch(text, /Make New the champion/);
+});
+
 state("a test shows its uncounted values", async ({ page, api, says }) => {
   const { id } = await experiment(api, { Old: 10, New: 40 }, 300), json = await api("GET", `v1/experiments/${id}/results?by=day`);
   json.variants[0].value = { mean: 10, uplift: 0, uncounted: { sum: 0, mean: 10, warning: false } };

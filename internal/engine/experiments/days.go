@@ -1,6 +1,7 @@
 package experiments
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -13,12 +14,20 @@ import (
 // may have answers to an earlier split. It also leaves out those that lack silence: it is dated at
 // the end of its reward window, so the first window has mostly yeses.
 func (s *Experiments) checkDays(tenant string, x *catalogue.Experiment, r *experiment.Results) {
-	days, window := s.ResultsByDay(tenant, x.ID), s.silenceWindow(tenant, x)
+	days := s.ResultsByDay(tenant, x.ID)
+	_, window := s.windows(tenant, x)
 	if window > 0 || r.CountedSince != 0 {
 		incomplete := decision.DateOf(max(x.StartedAt, decision.Time(r.CountedSince)) + window)
 		days = slices.DeleteFunc(days, func(d offers.TrialDay) bool { return d.Date <= incomplete })
 	}
 	r.CheckDays(days)
+}
+
+// checkEarly withholds the verdicts that slow yeses could change. Where silence is recorded, all samples have waited for them.
+func (s *Experiments) checkEarly(tenant string, x *catalogue.Experiment, r *experiment.Results, at decision.Time) {
+	if window, silence := s.windows(tenant, x); silence == 0 {
+		r.CheckEarly(max(int64(x.StartedAt), r.CountedSince), int64(cmp.Or(x.EndedAt, at)), int64(window))
+	}
 }
 
 // checkResets withholds the verdicts about models that are no longer what they were in most of the experiment.
@@ -37,15 +46,18 @@ func (s *Experiments) checkResets(tenant string, x *catalogue.Experiment, r *exp
 	}
 }
 
-// silenceWindow returns the longest reward window of an experiment's models whose silence is recorded, else 0.
-func (s *Experiments) silenceWindow(tenant string, x *catalogue.Experiment) (window decision.Time) {
+// windows returns the longest reward window of an experiment's models, and that of those whose silence is recorded.
+func (s *Experiments) windows(tenant string, x *catalogue.Experiment) (all, silence decision.Time) {
 	silent := s.Machine.Directory.SilentFamilies()
 	for _, id := range x.Models() {
 		if mr, err := s.Machine.Directory.Find(tenant, id); err == nil {
-			if spec := mr.Actor.Published().Spec; spec != nil && silent.Has(tenant, spec.Family) {
-				window = max(window, silent.Window(id, spec))
+			if spec := mr.Actor.Published().Spec; spec != nil {
+				window := silent.Window(id, spec)
+				if all = max(all, window); silent.Has(tenant, spec.Family) {
+					silence = max(silence, window)
+				}
 			}
 		}
 	}
-	return window
+	return all, silence
 }

@@ -137,9 +137,10 @@ func (s *Experiments) Results(tenant, id string, at decision.Time) (Results, err
 	in := s.promotionInput(tenant, x, &r, at)
 	winner := x.Promote(&r, in)
 	s.checkDays(tenant, x, &r)
+	s.checkEarly(tenant, x, &r, at)
 	s.checkResets(tenant, x, &r)
 	x.Explain(&r, winner, in)
-	if winner != nil && winner.HeldBack != nil { // by its days or a reset; the second best does not take its place
+	if winner != nil && winner.HeldBack != nil { // by one of these checks; the second best does not take its place
 		winner = nil
 	}
 	shadow := s.scoring.Shadow(s.Machine.Directory.Experiment(x.ID), r.Variants)

@@ -188,6 +188,12 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
       text: `Answers after the reward window do not count, and they matter for ${list(doubted.map(name))} against the champion.${others(mixed)} Make the window longer, then start a new test.`,
     };
   }
+  if (challengers.some((v: any) => v.earlyUntil)) {
+    return {
+      answer: "Not decided: yeses may still come", decided: false, harmful: lost.length > 0,
+      text: `The variant that is behind may have customers who take longer to say yes.${others(mixed)} ${over ? "The test ended too early to know." : "Let the test run."}`,
+    };
+  }
   if (mixed.length) {
     const [v, ...rest] = mixed, shown = direction(v.value.anytime);
     return {

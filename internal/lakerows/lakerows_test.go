@@ -72,7 +72,7 @@ func TestRowsAreTheEngines(t *testing.T) {
 		Type: decision.GradientBoosted, Config: json.RawMessage(`{"numTrees":7}`), InteractionInputs: []string{"interaction.positiveRate"},
 		OutcomeWeights: map[string]float64{"view": -0.5}, Filter: learn.Filter{OfferIDs: []string{"o1", "o2", "o3"}}, Reward: learn.Reward{Window: learn.DefaultRewardWindow},
 	}
-	enc, err := boosted.NewEncoder(t.Context(), spec, inOrder{spec}, 0)
+	enc, err := boosted.NewEncoder(t.Context(), spec, inOrder{spec}, &learn.TrainOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -53,7 +53,7 @@ func (s *Training) trainBoosted(ctx context.Context, spec learn.Spec, src learn.
 	if err != nil { // before the history is read for nothing
 		return learn.Trained{}, err
 	}
-	enc, err := boosted.NewEncoder(ctx, &spec, src, opts.Memory)
+	enc, err := boosted.NewEncoder(ctx, &spec, src, &opts)
 	if err != nil {
 		return learn.Trained{}, err
 	}

@@ -1,7 +1,6 @@
 package bayes
 
 import (
-	"math"
 	"slices"
 	"strconv"
 
@@ -155,13 +154,6 @@ func (f *field) cellName(k int) string {
 		return binName(k)
 	}
 	return f.names[k]
-}
-
-// isNumber reports whether a category is the text of a finite number.
-func isNumber(category string) bool {
-	x, err := strconv.ParseFloat(category, 64)
-	v := decision.Field{Kind: decision.Number, Num: x}
-	return err == nil && v.Category() == category && !math.IsNaN(x) && !math.IsInf(x, 0)
 }
 
 // bin turns a field of numbers as categories into bins at the quantiles of what

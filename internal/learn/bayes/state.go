@@ -3,6 +3,7 @@ package bayes
 import (
 	"strings"
 
+	"github.com/praetor-engine/praetor/internal/learn/encode"
 	"github.com/praetor-engine/praetor/internal/wire"
 )
 
@@ -134,7 +135,7 @@ func (m *model) decodeField(r *wire.Reader) *field {
 			if r.Err() == nil && k > 0 && name <= f.names[k-1] {
 				r.Fail("category %q after %q", name, f.names[k-1])
 			}
-			if f.kind == kindNumbers && !isNumber(name) {
+			if f.kind == kindNumbers && !encode.IsNumber(name) {
 				r.Fail("category %q of a field of numbers", name)
 			}
 			if r.Err() != nil {

@@ -220,7 +220,7 @@ func (r *stateReader) cells(f *field, o encode.Object, read func(encode.Object, 
 				r.problems.Addf(path, "must have a value of at most %d bytes, got %d", maxText, len(name))
 				continue
 			}
-			if f.kind == kindNumbers && !isNumber(name) {
+			if f.kind == kindNumbers && !encode.IsNumber(name) {
 				r.problems.Addf(path, "must be a number, as the kind of the field says, got %q", name)
 				continue
 			}

@@ -14,8 +14,9 @@ import (
 // rows of each training. The columns and their dictionaries become part of
 // the model (see State), so that scoring and training map a row the same way.
 //
-// A field that holds more numbers than texts is a number; texts are missing
-// there. A field with sets has a column for each of its most frequent members. Any
+// A field that holds more numbers than texts is a number, unless the model
+// that is trained takes them as categories; texts are missing there.
+// A field with sets has a column for each of its most frequent members. Any
 // other field is categorical, with a code for each of its most frequent values in
 // ascending order.
 type Encoder struct {
@@ -45,12 +46,12 @@ const (
 )
 
 // NewEncoder profiles the examples. It fails where they are of one class or have
-// no usable field. memory is that of learn.TrainOptions.
-func NewEncoder(ctx context.Context, spec *learn.Spec, src learn.Source, memory int) (*Encoder, error) {
-	p := newProfile(spec)
+// no usable field.
+func NewEncoder(ctx context.Context, spec *learn.Spec, src learn.Source, opts *learn.TrainOptions) (*Encoder, error) {
+	p := newProfile(spec, opts.Before)
 	if err := src.Scan(ctx, func(ex *learn.Example) error {
 		p.add(ex)
-		return learn.CheckMemory(p.bytes, memory, len(p.fields))
+		return learn.CheckMemory(p.bytes, opts.Memory, len(p.fields))
 	}); err != nil {
 		return nil, err
 	}

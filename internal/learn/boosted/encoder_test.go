@@ -52,7 +52,7 @@ func market(n int) examples {
 func TestEncoderGivesTheMatrix(t *testing.T) {
 	src := market(300)
 	spec := &learn.Spec{TargetField: "y"}
-	e, err := NewEncoder(t.Context(), spec, src, 0)
+	e, err := NewEncoder(t.Context(), spec, src, &learn.TrainOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,6 +72,29 @@ func TestEncoderGivesTheMatrix(t *testing.T) {
 	}
 	if n := e.Rows(FittingRows); n == 300 || n < 200 || !e.HeldOut() {
 		t.Errorf("%d of 300 rows are for fitting, want about four fifths", n)
+	}
+}
+
+// A model that was imported with whole numbers as categories has them as categories after a training too.
+func TestATrainingFollowsTheModelsCategories(t *testing.T) {
+	before := &forest{inputs: newInputs([]Column{{Name: "store", Categorical: true, Categories: []string{"7", "12"}}}, []int{0})}
+	for name, c := range map[string]struct {
+		before learn.View
+		first  decision.Field
+		want   []string
+	}{
+		"imported":                  {before, number("store", 3), []string{"12", "3", "7"}},
+		"without a model":           {nil, number("store", 3), nil},
+		"numbers were sent as text": {before, text("store", "3"), nil},
+	} {
+		src := examples{{Row: decision.Row{c.first}, Positive: true}, {Row: decision.Row{number("store", 7)}}, {Row: decision.Row{number("store", 12)}}}
+		e, err := NewEncoder(t.Context(), &learn.Spec{}, src, &learn.TrainOptions{Before: c.before})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := e.Columns()[0]; got.Categorical != (c.want != nil) || fmt.Sprint(got.Categories) != fmt.Sprint(c.want) {
+			t.Errorf("%s: got %+v, want the categories %v", name, got, c.want)
+		}
 	}
 }
 
@@ -118,7 +141,7 @@ func b2f(b bool) float64 {
 func TestTrainedModelScoresItsRows(t *testing.T) {
 	src := market(300)
 	spec := learn.Spec{TargetField: "y"}
-	e, err := NewEncoder(t.Context(), &spec, src, 0)
+	e, err := NewEncoder(t.Context(), &spec, src, &learn.TrainOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -161,12 +184,12 @@ func TestEncoderRefuses(t *testing.T) {
 		bare[i].Row = nil
 	}
 	for name, src := range map[string]examples{"no rows": nil, "one class": one, "no field": bare} {
-		if _, err := NewEncoder(t.Context(), &learn.Spec{}, src, 0); decision.KindOf(err) != decision.KindUnprocessable {
+		if _, err := NewEncoder(t.Context(), &learn.Spec{}, src, &learn.TrainOptions{}); decision.KindOf(err) != decision.KindUnprocessable {
 			t.Errorf("%s: NewEncoder() = %v, want unprocessable", name, err)
 		}
 	}
 	src := market(100)
-	e, err := NewEncoder(t.Context(), &learn.Spec{}, src, 0)
+	e, err := NewEncoder(t.Context(), &learn.Spec{}, src, &learn.TrainOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ const (
 type profile struct {
 	inputs *encode.Inputs
 	fields map[string]*fieldProfile
+	codes  map[string]bool // see codedFields
 
 	rows, positives           int
 	heldOut, heldOutPositives int
@@ -29,14 +30,32 @@ type profile struct {
 
 type fieldProfile struct {
 	name           string
-	numbers, texts int // single values
-	sets           int // rows with a set
+	numbers, texts int  // single values
+	sets           int  // rows with a set
+	codes          bool // its numbers are categories
 	values         encode.Counter
 	members        encode.Counter
 }
 
-func newProfile(spec *learn.Spec) *profile {
-	return &profile{inputs: encode.NewInputs(spec), fields: make(map[string]*fieldProfile)}
+func newProfile(spec *learn.Spec, before learn.View) *profile {
+	return &profile{inputs: encode.NewInputs(spec), fields: make(map[string]*fieldProfile), codes: codedFields(before)}
+}
+
+// codedFields returns the fields whose numbers a model takes as categories, as an imported one may.
+// A training does the same.
+func codedFields(v learn.View) map[string]bool {
+	codes := map[string]bool{}
+	if f, ok := v.(*forest); ok && f.inputs != nil {
+		for _, in := range f.inputs.fields {
+			for category := range in.codes {
+				if encode.IsNumber(category) {
+					codes[in.name] = true
+					break
+				}
+			}
+		}
+	}
+	return codes
 }
 
 func (p *profile) add(ex *learn.Example) {
@@ -69,7 +88,7 @@ func (p *profile) fittingHasBothClasses() bool {
 func (p *profile) field(name string) *fieldProfile {
 	f := p.fields[name]
 	if f == nil && name != "" && len(name) <= maxNameLength && p.inputs.Uses(name) {
-		f = &fieldProfile{name: strings.Clone(name), values: encode.Counter{}, members: encode.Counter{}}
+		f = &fieldProfile{name: strings.Clone(name), codes: p.codes[name], values: encode.Counter{}, members: encode.Counter{}}
 		p.bytes += encode.FieldBytes + len(name)
 		p.fields[f.name] = f
 	}
@@ -88,10 +107,11 @@ func (f *fieldProfile) add(values decision.Row) (grown int) {
 		}
 	case decision.Text:
 		f.texts++
+		f.codes = f.codes && !encode.IsNumber(v.Text) // or the model's categories may come from numbers that were sent as text
 		grown = f.values.Count(v.Text)
 	default:
 		f.numbers++
-		if f.texts > f.numbers { // most likely a field of categories
+		if f.codes || f.texts > f.numbers { // most likely a field of categories
 			var text [32]byte
 			grown = f.values.Count(string(v.AppendCategory(text[:0])))
 		}
@@ -118,7 +138,7 @@ func (f *fieldProfile) appendColumns(columns []Column) []Column {
 		}
 		return columns
 	}
-	if f.numbers > f.texts {
+	if !f.codes && f.numbers > f.texts {
 		return append(columns, Column{Name: f.name})
 	}
 	return append(columns, Column{Name: f.name, Categorical: true, Categories: f.values.Frequent(1, maxCategories)})

@@ -1,6 +1,8 @@
 package encode
 
 import (
+	"math"
+	"strconv"
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -22,6 +24,13 @@ func SplitKey(key string) (field, category string, isCategory bool) {
 // AppendCategory appends the text of f's value as a category's name, as
 // decision.Field.Category gives it but into memory of the caller.
 func AppendCategory(dst []byte, f *decision.Field) []byte { return f.AppendCategory(dst) }
+
+// IsNumber reports whether a category is that of a finite number.
+func IsNumber(category string) bool {
+	x, err := strconv.ParseFloat(category, 64)
+	v := decision.Field{Kind: decision.Number, Num: x}
+	return err == nil && v.Category() == category && !math.IsNaN(x) && !math.IsInf(x, 0)
+}
 
 // Cut returns the values of a row's first field, one or the members of a set, and
 // the rest of the row. The row must not be empty.

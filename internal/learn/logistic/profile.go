@@ -2,7 +2,6 @@ package logistic
 
 import (
 	"math"
-	"strconv"
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -65,7 +64,7 @@ func codedFields(v learn.View) map[string]bool {
 		for i := range t.fields {
 			f := &t.fields[i]
 			for value := range f.categories {
-				if !f.numeric && isNumber(value) {
+				if !f.numeric && encode.IsNumber(value) {
 					codes[f.name] = true
 					break
 				}
@@ -73,11 +72,6 @@ func codedFields(v learn.View) map[string]bool {
 		}
 	}
 	return codes
-}
-
-func isNumber(text string) bool {
-	x, err := strconv.ParseFloat(text, 64)
-	return err == nil && !math.IsNaN(x) && !math.IsInf(x, 0)
 }
 
 func (p *profile) add(ex *learn.Example) {
@@ -137,7 +131,7 @@ func (fp *fieldProfile) add(f *decision.Field) (grown int) {
 		}
 	case decision.Text, decision.Member:
 		fp.texts++
-		fp.codes = fp.codes && !isNumber(f.Text) // or the model's categories may come from numbers that were sent as text
+		fp.codes = fp.codes && !encode.IsNumber(f.Text) // or the model's categories may come from numbers that were sent as text
 		fp.set = fp.set || f.Kind == decision.Member
 		grown = fp.counts.Count(f.Text)
 	}

@@ -47,7 +47,7 @@ func TestATrainingStaysWithinItsMemory(t *testing.T) {
 		"other predictors": {src: names, spec: learn.Spec{Predictors: []learn.Predictor{{Field: "age"}}}},
 	} {
 		_, line := logistic.Train(t.Context(), c.spec, c.src, learn.TrainOptions{Memory: memory})
-		_, trees := boosted.NewEncoder(t.Context(), &c.spec, c.src, memory)
+		_, trees := boosted.NewEncoder(t.Context(), &c.spec, c.src, &learn.TrainOptions{Memory: memory})
 		for _, err := range []error{line, trees} {
 			if (err != nil) != c.refused || err != nil && !strings.Contains(err.Error(), "--max-memory") {
 				t.Errorf("%s: got %v, want a refusal: %v", name, err, c.refused)

@@ -8,6 +8,7 @@ import (
 	"container/heap"
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -67,10 +68,12 @@ func (a *Answer) size() int64 { return overhead + int64(len(a.Body)) }
 // Answers has the answers of the last 24 hours. Their memory has one bound for all
 // tenants. When it is reached, the tenant whose answers need the most memory loses its
 // oldest: so a tenant that needs no more than the bound divided by the number of
-// tenants loses none, whatever the others do.
+// tenants loses none, whatever the others do. A tenant and its sandboxes count as one (see Share).
 type Answers struct {
 	tenants map[uint32]*table
-	largest byBytes // the same tables
+	owners  map[uint32]uint32 // of the sandboxes
+	shares  map[uint32]*share // by owner
+	largest byBytes           // the same shares
 	max     int64
 	swept   decision.Time // when expired answers of all tenants were last removed
 
@@ -91,11 +94,46 @@ type table struct {
 	head   int
 	bytes  int64
 	sum    uint64 // of the answers' fingerprints, whatever their order
-	place  int    // in Answers.largest
+	share  *share
+}
+
+// share has the tables of a tenant and its sandboxes.
+type share struct {
+	owner  uint32
+	tables []*table
+	bytes  int64
+	place  int // in Answers.largest
 }
 
 // New returns an empty memory.
-func New() *Answers { return &Answers{tenants: map[uint32]*table{}, max: DefaultMaxBytes} }
+func New() *Answers {
+	return &Answers{tenants: map[uint32]*table{}, shares: map[uint32]*share{}, max: DefaultMaxBytes}
+}
+
+// Share says which tenant owns each sandbox. Snapshots do not have that.
+func (a *Answers) Share(owners map[uint32]uint32) {
+	a.owners, a.shares, a.largest = owners, map[uint32]*share{}, nil
+	for _, t := range a.tenants {
+		a.join(t)
+	}
+}
+
+// join adds a table to its owner's share.
+func (a *Answers) join(t *table) {
+	owner := cmp.Or(a.owners[t.tenant], t.tenant)
+	if t.share = a.shares[owner]; t.share == nil {
+		t.share = &share{owner: owner}
+		a.shares[owner] = t.share
+		heap.Push(&a.largest, t.share)
+	}
+	t.share.tables = append(t.share.tables, t)
+	a.grow(t.share, t.bytes)
+}
+
+func (a *Answers) grow(s *share, bytes int64) {
+	s.bytes += bytes
+	heap.Fix(&a.largest, s.place)
+}
 
 // Limit sets the bound on the answers' memory, 0 the default. What is over it goes
 // with the next answer.
@@ -160,7 +198,7 @@ func (a *Answers) Add(ans *Answer) {
 		}
 	}
 	for a.bytes.Load() > a.max && a.count.Load() > 0 {
-		t := a.largest[0]
+		t := slices.MaxFunc(a.largest[0].tables, func(t, u *table) int { return cmp.Or(cmp.Compare(t.bytes, u.bytes), cmp.Compare(u.tenant, t.tenant)) })
 		expired := ans.At-t.queue[t.head].At >= Lifetime
 		if a.pop(t) && !expired {
 			a.evicted.Add(1)
@@ -183,7 +221,7 @@ func (a *Answers) push(ans *Answer) {
 	if t == nil {
 		t = &table{tenant: ans.Tenant, byKey: map[Key]*Answer{}}
 		a.tenants[ans.Tenant] = t
-		heap.Push(&a.largest, t)
+		a.join(t)
 	}
 	if old := t.byKey[ans.Key]; old != nil {
 		a.account(t, old, -1) // expired; its place in the queue goes in its turn
@@ -199,7 +237,7 @@ func (a *Answers) account(t *table, ans *Answer, sign int64) {
 	a.bytes.Add(sign * ans.size())
 	t.bytes += sign * ans.size()
 	t.sum += uint64(sign) * ans.fingerprint()
-	heap.Fix(&a.largest, t.place)
+	a.grow(t.share, sign*ans.size())
 }
 
 // pop removes the oldest place of a queue. It reports whether an answer went with it:
@@ -256,10 +294,10 @@ func (a *Answers) DropTenant(ordinal uint32) {
 	}
 	a.count.Add(-int64(len(t.byKey)))
 	a.bytes.Add(-t.bytes)
-	heap.Remove(&a.largest, t.place)
 	a.mu.Lock()
 	delete(a.tenants, ordinal)
 	a.mu.Unlock()
+	a.Share(a.owners)
 }
 
 // Len returns how many answers there are.
@@ -271,13 +309,13 @@ func (a *Answers) Bytes() int64 { return a.bytes.Load() }
 // Evicted counts the answers that went before their 24 hours.
 func (a *Answers) Evicted() uint64 { return a.evicted.Load() }
 
-// byBytes is a heap of tables, the largest first. No two are equal, so which one is
+// byBytes is a heap of shares, the largest first. No two are equal, so which one is
 // the largest does not depend on the order of the heap.
-type byBytes []*table
+type byBytes []*share
 
 func (h byBytes) Len() int { return len(h) }
 func (h byBytes) Less(i, j int) bool {
-	return cmp.Or(cmp.Compare(h[j].bytes, h[i].bytes), cmp.Compare(h[i].tenant, h[j].tenant)) < 0
+	return cmp.Or(cmp.Compare(h[j].bytes, h[i].bytes), cmp.Compare(h[i].owner, h[j].owner)) < 0
 }
 func (h byBytes) Swap(i, j int) {
 	h[i], h[j] = h[j], h[i]
@@ -286,8 +324,8 @@ func (h byBytes) Swap(i, j int) {
 
 // Push implements heap.Interface.
 func (h *byBytes) Push(t any) {
-	t.(*table).place = len(*h)
-	*h = append(*h, t.(*table))
+	t.(*share).place = len(*h)
+	*h = append(*h, t.(*share))
 }
 
 // Pop implements heap.Interface.

@@ -81,6 +81,25 @@ func TestANeighbourKeepsItsShare(t *testing.T) {
 	}
 }
 
+func TestSandboxesHaveTheShareOfTheirTenant(t *testing.T) {
+	a, owners := New(), map[uint32]uint32{}
+	a.Limit(200 * overhead)
+	for i := range 100 {
+		a.Add(&Answer{Key: KeyOf(1, Outcome, strconv.Itoa(i)), Tenant: 1, At: 1})
+	}
+	for i := range uint32(10_000) {
+		sandbox := 3 + i/500
+		if i%500 == 0 {
+			owners[sandbox] = 2
+			a.Share(owners)
+		}
+		a.Add(&Answer{Key: KeyOf(sandbox, Outcome, fmt.Sprint(i)), Tenant: sandbox, At: 2})
+	}
+	if got := len(a.tenants[1].byKey); got != 100 || a.Len() != 200 {
+		t.Errorf("the neighbour of 20 sandboxes has %d of %d answers, want 100 of 200", got, a.Len())
+	}
+}
+
 // reference is the answers as slow and simple as their rules read.
 type reference struct {
 	answers []*Answer // oldest first

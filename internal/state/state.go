@@ -58,6 +58,26 @@ func New(monitoring *monitor.Store) State {
 	}
 }
 
+// levelSharedAnswers is the level from which a sandbox's idempotency keys count for the tenant that made it.
+const levelSharedAnswers = 19
+
+// ShareAnswers follows a change of the tenants or of the level.
+func (s *State) ShareAnswers() {
+	ordinals, owners := map[string]uint32{}, map[uint32]uint32{}
+	if s.Catalogue.Settings().Level >= levelSharedAnswers {
+		tenants := s.Catalogue.AllTenants()
+		for _, t := range tenants {
+			ordinals[t.ID] = t.Ordinal
+		}
+		for _, t := range tenants {
+			if owner := ordinals[t.SandboxOf]; owner != 0 && owner < t.Ordinal { // else its tenant was deleted
+				owners[t.Ordinal] = owner
+			}
+		}
+	}
+	s.Answers.Share(owners)
+}
+
 // BeginEntry gives the parts what they need of the log before each entry: its level, and the sum of
 // the steps of its time. Snapshots have neither for them.
 func (s *State) BeginEntry(steps decision.Time) {

@@ -54,6 +54,7 @@ type Model struct {
 	ID       string
 	TenantID string
 	Ordinal  uint32 // of the tenant
+	owner    uint32 // see scoring.Model
 	Actor    *actors.Model
 	current  atomic.Pointer[catalogue.ModelRecord]
 	learns   bool           // of the apply goroutine: outcomes concern it
@@ -257,6 +258,7 @@ func (m *Machine) refreshTenants() {
 		next[id] = t.Tenant
 	}
 	m.Directory.tenants.Store(&next)
+	m.ShareAnswers()
 }
 
 // refreshChampions publishes who is champion, the experiments that this may have
@@ -275,6 +277,7 @@ func (m *Machine) refreshChampions() {
 func (m *Machine) refreshSettings() {
 	settings := m.Catalogue.Settings()
 	m.Directory.level.Store(uint32(settings.Level))
+	m.ShareAnswers()
 	if p := vault.NewPepper(settings.Pepper); p != nil {
 		m.Directory.pepper.Store(p)
 	}
@@ -333,7 +336,7 @@ func (mr *Model) Scorable() (scoring.Model, error) {
 		return scoring.Model{}, p.Fault.Err()
 	}
 	return scoring.Model{
-		Model: m, TenantID: mr.TenantID, Ordinal: mr.Ordinal, View: p.View, Spec: p.Spec, Evidence: p.Evidence,
+		Model: m, TenantID: mr.TenantID, Ordinal: mr.Ordinal, Owner: mr.owner, View: p.View, Spec: p.Spec, Evidence: p.Evidence,
 		Track: mr.track, Log: mr.directory.decisionLogs.Load().Decisions(rec), Window: mr.directory.silent.Window(mr.ID, p.Spec),
 	}, nil
 }

@@ -19,8 +19,34 @@ type chunk struct {
 	parts []uint32 // hash table of the parts' places plus 1
 	known int      // parts in the table
 
+	charges []charge // what it counts for tenants, until it is given back
+	opener  *usage   // for whom it was made, while decisions are added to it
+
 	runs   []run         // see clock.go
 	latest decision.Time // no decision in it was made after this steady time; 0: no bound
+}
+
+type charge struct {
+	to    *usage
+	bytes int64
+}
+
+// charge counts bytes of the chunk for a tenant.
+func (c *chunk) charge(u *usage, bytes int) {
+	u.bytes.Add(int64(bytes))
+	if last := len(c.charges) - 1; last >= 0 && c.charges[last].to == u {
+		c.charges[last].bytes += int64(bytes)
+	} else {
+		c.charges = append(c.charges, charge{u, int64(bytes)})
+	}
+}
+
+// close ends the time in which the chunk counts as one that a tenant has opened.
+func (c *chunk) close() {
+	if c.opener != nil {
+		c.opener.open.Add(-1)
+		c.opener = nil
+	}
 }
 
 // partSlots is the size of the table of parts; parts beyond three quarters of it are

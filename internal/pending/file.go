@@ -180,12 +180,14 @@ func (sh *shard) take(c *chunk, window decision.Time) {
 	q := sh.queue(queueKey{window: window})
 	q.chunks = append(q.chunks, c)
 	sh.add(c)
-	for at := c.next; at < len(c.data); {
-		part, from, to := c.head(at)
+	for at, charged := c.next, c.next; at < len(c.data); {
+		part, _, to := c.head(at)
 		if !part {
 			v := viewOf(c, at)
 			var text [64]byte
-			sh.enter(hashOf(v.tenant, v.appendID(text[:0], sh.store.node)), place{c.slot, uint32(at)}, to-from, sh.store.usage(v.tenant))
+			sh.enter(hashOf(v.tenant, v.appendID(text[:0], sh.store.node)), place{c.slot, uint32(at)})
+			c.charge(sh.store.account(v.tenant), to-charged+indexCost) // with the parts before it
+			charged = to
 		}
 		at = to
 	}

@@ -267,7 +267,6 @@ func (sh *shard) forget(c *chunk, at int) {
 	v := viewOf(c, at)
 	sh.drop(&v, c, at)
 	sh.store.count.Add(-1)
-	sh.store.usage(v.tenant).bytes.Add(-costOf(len(c.item(at))))
 }
 
 // drop takes a decision from the index, unless a later one has its id.

@@ -44,7 +44,7 @@ const indexCost = 32
 
 // chunkSize is that of all chunks but those of decisions that need more.
 func (s *Store) chunkSize() int {
-	return int(min(max(s.options.Bytes/(shardCount*16), 4<<10), 256<<10))
+	return int(min(max(min(s.options.Bytes, 2*s.options.TenantBytes)/(shardCount*16), 4<<10), 256<<10))
 }
 
 func (sh *shard) put(hash uint64, window decision.Time, moved bool, r *record, u *usage) {
@@ -61,26 +61,31 @@ func (sh *shard) append(hash uint64, key queueKey, r *record, u *usage) {
 	q := sh.queue(key)
 	c := q.last()
 	if c == nil || c.parts == nil || cap(c.data)-len(c.data) < need {
+		if c != nil && c.opener != nil {
+			c.close()
+			c.charge(u, cap(c.data)-len(c.data)+partSlots*4) // the rest stays empty
+		}
 		c = sh.newChunk(q, need)
 		q.chunks = append(q.chunks, c)
+		if q.aside == 0 {
+			c.opener = u
+			u.open.Add(1)
+		}
 	}
-	at := c.put(r)
-	sh.enter(hash, place{c.slot, uint32(at)}, len(r.body), u)
+	before := len(c.data)
+	sh.enter(hash, place{c.slot, uint32(c.put(r))})
+	c.charge(u, len(c.data)-before+indexCost)
 }
 
 // enter makes a decision known that lies in a chunk.
-func (sh *shard) enter(hash uint64, at place, size int, u *usage) {
+func (sh *shard) enter(hash uint64, at place) {
 	if _, again := sh.index[hash]; again {
 		sh.displace(hash, at)
 	}
 	sh.index[hash] = at
 	sh.store.used.Add(indexCost)
 	sh.store.count.Add(1)
-	u.bytes.Add(costOf(size))
 }
-
-// costOf is what a decision counts for its tenant.
-func costOf(body int) int64 { return int64(body) + indexCost }
 
 func (sh *shard) queue(key queueKey) *queue {
 	for _, q := range sh.queues {
@@ -133,6 +138,11 @@ func (sh *shard) add(c *chunk) {
 func (sh *shard) remove(c *chunk) {
 	sh.store.used.Add(-int64(cap(c.data)) - partSlots*4)
 	sh.chunks[c.slot] = nil
+	for _, charge := range c.charges {
+		charge.to.bytes.Add(-charge.bytes)
+	}
+	c.charges = c.charges[:0]
+	c.close()
 	if c.parts != nil && cap(c.data) == sh.store.chunkSize() {
 		clear(c.parts)
 		c.data, c.runs, c.next, c.known = c.data[:0], c.runs[:0], 0, 0

@@ -20,6 +20,7 @@ type Decision struct {
 	KeyID    string // of the key that chose the id; empty: the engine made it, or it is not known
 	TenantID string
 	Tenant   uint32 // the tenant's number
+	Owner    uint32 // of a sandbox, the number of the tenant whose memory it uses
 	At       decision.Time
 	Steps    decision.Time // see Moment
 	Window   decision.Time // how long outcomes may follow, in milliseconds
@@ -91,8 +92,10 @@ type Store struct {
 // usage is what one tenant's decisions take.
 type usage struct {
 	tenant uint32
+	owner  atomic.Pointer[usage] // of a sandbox that has decided; its decisions count there
 	bytes  atomic.Int64
-	outage atomic.Bool // of this tenant alone
+	open   atomic.Int64 // chunks that were made for it and are not full
+	outage atomic.Bool  // of this tenant alone
 }
 
 // New returns an empty store.
@@ -163,15 +166,19 @@ func Mark(family string) uint16 { return uint16(hashOf(0, family)) }
 // nothing but a short lock, and does not allocate in the steady state. When memory runs
 // short it keeps a sample, see DESIGN.md.
 func (s *Store) Remember(d *Decision) {
+	u := s.usage(d.Tenant)
+	if d.Owner != 0 && u.owner.Load() == nil {
+		u.owner.Store(s.usage(d.Owner))
+	}
 	var flags byte
-	if s.outage.Load() || s.usage(d.Tenant).outage.Load() {
+	if s.outage.Load() || u.outage.Load() {
 		flags = flagOutage
 	}
 	s.remember(d, flags, false)
 }
 
 func (s *Store) remember(d *Decision, flags byte, moved bool) {
-	u := s.usage(d.Tenant)
+	u := s.account(d.Tenant)
 	hash := hashOf(d.Tenant, d.ID)
 	if len(d.Offers) == 0 || d.Window <= 0 || !sampled(hash, s.level(u)) || tooLarge(d) {
 		s.passed.Add(1)
@@ -208,10 +215,14 @@ func sizeOf(row decision.Row) (size int) {
 // level returns the share of new decisions that are remembered, as a power of ½. It follows the
 // room that is left, so that memory never runs out, and no decision that was taken is
 // dropped before its window ends: whether one is in the sample has nothing to do with
-// its outcome.
+// its outcome. A tenant's room is what is free, up to its own bound. So the largest tenants are sampled first.
 func (s *Store) level(u *usage) int {
-	return max(levelOf(s.used.Load(), s.options.Bytes), levelOf(u.bytes.Load(), s.options.TenantBytes))
+	own := u.bytes.Load() + max(u.open.Load()-freeWindows*shardCount, 0)*int64(s.chunkSize())
+	return levelOf(own, min(own+s.options.Bytes-s.used.Load(), s.options.TenantBytes))
 }
+
+// freeWindows is for how many lengths of window a tenant's open chunks do not count.
+const freeWindows = 2
 
 // levelOf is 0 while half of the memory is free, 1 while a quarter is, and so on.
 func levelOf(used, bound int64) int {
@@ -228,6 +239,15 @@ const noRoom = 64
 // sampled reports whether the decision with a hash is in the sample of a level.
 func sampled(hash uint64, level int) bool {
 	return level < noRoom && hash>>(64-level) == 0
+}
+
+// account returns the usage in which a tenant's decisions count.
+func (s *Store) account(tenant uint32) *usage {
+	u := s.usage(tenant)
+	if owner := u.owner.Load(); owner != nil {
+		return owner
+	}
+	return u
 }
 
 // usage finds a tenant's usage without allocating.

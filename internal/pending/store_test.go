@@ -303,3 +303,41 @@ func TestAnIDInUseIsDrawnAgain(t *testing.T) {
 		t.Errorf("got %s twice", got)
 	}
 }
+
+// A tenant cannot take more than its bound by what is not in its decisions' own bytes.
+func TestAHostileTenantLeavesRoom(t *testing.T) {
+	for name, change := range map[string]func(d *Decision, i int){
+		"large offers": func(d *Decision, i int) {
+			d.Offers[0].Attributes = decision.Row{{Name: "text", Kind: decision.Text, Text: fmt.Sprintf("%20000d", i)}}
+		},
+		"many windows": func(d *Decision, i int) { d.Window += decision.Time(i / 20) },
+		"sandboxes": func(d *Decision, i int) {
+			d.Tenant, d.Owner, d.CustomerID = 3+uint32(i%20), 1, fmt.Sprintf("%20000d", i)
+		},
+	} {
+		s, rng := New(Options{Node: "n1", Bytes: 32 << 20, TenantBytes: 16 << 20}), rand.New(rand.NewPCG(7, 8))
+		for i := range 10_000 {
+			d := newDecision(s, decision.Time(1+i), rng)
+			change(d, i)
+			s.Remember(d)
+		}
+		before := s.Stats()
+		if before.Passed == 0 || before.Bytes > 21<<20 {
+			t.Errorf("%s: %d MiB are used and %d decisions were left out, want the bound of 16 MiB and two windows' chunks", name, before.Bytes>>20, before.Passed)
+		}
+		for i := range 1000 {
+			d := newDecision(s, decision.Time(10_000+i), rng)
+			d.Tenant, d.TenantID = 2, "t2"
+			s.Remember(d)
+		}
+		if after := s.Stats(); after.Passed != before.Passed {
+			t.Errorf("%s: %d decisions of a quiet tenant were left out", name, after.Passed-before.Passed)
+		}
+		for d, ok := s.Due(2*hour, everybody); ok; d, ok = s.Due(2*hour, everybody) {
+			s.Done(d)
+		}
+		if u := s.usage(1); u.bytes.Load() != 0 || u.open.Load() != 0 {
+			t.Errorf("%s: after all windows the tenant has %d bytes and %d open chunks", name, u.bytes.Load(), u.open.Load())
+		}
+	}
+}

@@ -34,6 +34,7 @@ type Model struct {
 	*catalogue.Model
 	TenantID string
 	Ordinal  uint32 // of the tenant, in the history
+	Owner    uint32 // in a sandbox, the ordinal of the tenant that made it
 	View     learn.View
 	Spec     *learn.Spec // what the view was made with
 	Evidence *evidence.View

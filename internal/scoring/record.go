@@ -141,7 +141,7 @@ func (s *Service) endRecord(a *Answer) {
 func (s *Service) remember(req *Request, a *Answer) {
 	d, m := &a.remembered, &a.target
 	*d = pending.Decision{
-		ID: a.DecisionID, TenantID: m.TenantID, Tenant: m.Ordinal, At: req.At, Steps: req.Steps, Window: m.Window,
+		ID: a.DecisionID, TenantID: m.TenantID, Tenant: m.Ordinal, Owner: m.Owner, At: req.At, Steps: req.Steps, Window: m.Window,
 		ModelID: m.ID, Family: m.Family, Variant: a.Variant, ExperimentID: a.ExperimentID, Version: m.Version,
 		CustomerID: req.CustomerID, ChannelID: req.ChannelID, Row: req.Row, Offers: d.Offers[:0],
 	}

@@ -86,17 +86,75 @@ func TestLargeExplanationsOfFewOffersTakeATurn(t *testing.T) {
 	rank := func(offers int) int {
 		return a.testServer.do(post, "/api/v1/algorithm-models/m/score-offer-set?explain=true", a.service, `{"offers":[`+numbered(offers, `{"id":"%d"}`)+`]}`).status
 	}
+	a.wantTurn(t, func() int { return rank(2) }, func() int { return rank(fewExplained) })
+}
+
+func TestScoresOfManyArmsTakeATurn(t *testing.T) {
+	for path, body := range map[string]string{
+		"/api/v1/algorithm-models/m/score":       `{}`,
+		"/api/v1/algorithm-models/m/score-batch": `{"rows":[{}]}`,
+		"/ofrep/v1/evaluate/flags/m":             `{"context":{"targetingKey":"c"}}`,
+	} {
+		t.Run(path, func(t *testing.T) {
+			a := startAPI(t)
+			a.create(`{"key":"m","name":"m","modelType":"epsilon_greedy"}`)
+			for _, status := range []string{"challenger", "champion"} {
+				a.must(200, post, "/api/v1/models/m/registry", a.admin, `{"status":"`+status+`"}`)
+			}
+			for _, prefix := range []string{"a", "b"} {
+				a.must(200, post, "/api/v1/respond/bulk", a.service, `{"outcomes":[`+numbered(600, `{"modelId":"m","customerId":"c","offerId":"`+prefix+`%d","outcome":"accept"}`)+`]}`)
+			}
+			score := func(path, body string) int { return a.testServer.do(post, path, a.service, body).status }
+			waitFor(t, func() bool {
+				return strings.Count(string(a.testServer.do(post, "/api/v1/algorithm-models/m/score", a.service, `{}`).body), `"offerId"`) >= 1200
+			})
+			a.wantTurn(t, func() int { return score("/api/v1/algorithm-models/m/score?explain=false", `{"offerId":"a1"}`) }, func() int { return score(path, body) })
+		})
+	}
+}
+
+// A name is not copied for each field under it that is null, nor beyond a multiple of the body.
+func TestDottedNamesAreBounded(t *testing.T) {
+	for name, c := range map[string]struct {
+		object, fields string
+		rows           int
+		problem        string
+	}{
+		"too long":   {strings.Repeat("x", 20_000), numbered(2000, `"%d":null`), 1, "at most 255 characters"},
+		"nulls":      {strings.Repeat("x", 240), numbered(20_000, `"%d":null`), 1, ""},
+		"empty":      {strings.Repeat("x", 240), numbered(20_000, `"%d":{}`), 1, ""},
+		"one row":    {strings.Repeat("x", 240), numbered(500, `"%d":1`), 1, ""},
+		"many rows":  {strings.Repeat("x", 240), numbered(500, `"%d":1`), 50, "8 times as long as the body"},
+		"usual rows": {"customer_preferences", numbered(500, `"%d":1`), 50, ""},
+	} {
+		var d decoder
+		body := "[" + strings.Repeat(`{"`+c.object+`":{`+c.fields+`}},`, c.rows) + "null]"
+		if err := d.begin([]byte(body), false); err != nil {
+			t.Fatal(err)
+		}
+		for d.enterArray(); d.nextItem(100); {
+			d.row()
+		}
+		if got := fmt.Sprint(d.err()); d.failed != (c.problem != "") || !strings.Contains(got, c.problem) || len(d.names) > d.maxNames {
+			t.Errorf("%s: got %.200s and %d bytes of names, want %q and at most %d", name, got, len(d.names), c.problem, d.maxNames)
+		}
+	}
+}
+
+// wantTurn wants that one request is answered while the tenant's turns are taken, and that another waits.
+func (a *realServer) wantTurn(t *testing.T, small, large func() int) {
+	t.Helper()
 	p, _ := a.Server.gate.Authenticate([]byte(a.service))
 	tenant := senderOf(&p).tenant
 	working := a.turns.count(tenant, 1)
 	for range tenantTurns {
 		working <- struct{}{}
 	}
-	if got := rank(2); got != 200 {
+	if got := small(); got != 200 {
 		t.Errorf("a small answer: got %d, want 200 without a turn", got)
 	}
 	status := make(chan int, 1)
-	go func() { status <- rank(fewExplained) }()
+	go func() { status <- large() }()
 	waitFor(t, func() bool {
 		a.turns.mu.Lock()
 		defer a.turns.mu.Unlock()

@@ -95,14 +95,6 @@ func (b *bodyReader) takeBuffer(buf []byte, from func() sender) bool {
 	return true
 }
 
-// takeDecoded counts n more bytes for what a large body is decoded to.
-func (b *bodyReader) takeDecoded(n int) error {
-	if b.taken == 0 {
-		return nil
-	}
-	return b.takeMore(n)
-}
-
 // takeMore counts n more bytes until free. It counts at most up to a key's share, so that every
 // body has room alone.
 func (b *bodyReader) takeMore(n int) error {

@@ -16,6 +16,13 @@ const (
 	maxRowDepth  = 8    // objects within objects
 )
 
+// Each field of a nested object repeats the object's name. All dotted names of a body may take
+// freeNames bytes, and namesFactor times its size.
+const (
+	freeNames   = 128 << 10
+	namesFactor = 8
+)
+
 // row reads an object of attributes as a feature row: numbers, texts and
 // booleans as they are, nested objects by dotted names, arrays of strings as
 // sets, null as missing. The row aliases the body and the decoder's memory.
@@ -58,39 +65,46 @@ func (d *decoder) rowObject(prefix string, start, depth int) (fields int) {
 			d.skipRest()
 			return fields
 		}
-		name := key
+		name, ok, before, names := key, true, len(d.rows), len(d.names)
 		if prefix != "" || key == "" || len(key) > maxRowName {
-			name = d.rowName(prefix, key)
+			name, ok = d.rowName(prefix, key)
 		}
-		if d.Kind() == '{' {
+		switch {
+		case !ok:
+			d.Skip()
+		case d.Kind() == '{':
 			fields += d.rowObject(name, start, depth+1)
-			continue
+		default:
+			if d.rowValue(name, start); len(d.rows) > before {
+				fields++
+			}
 		}
-		before := len(d.rows)
-		d.rowValue(name, start)
-		if len(d.rows) > before {
-			fields++
+		if len(d.rows) == before { // no field has the name
+			d.names = d.names[:names]
 		}
 	}
 	d.frames = d.frames[:top]
 	return fields
 }
 
-// rowName returns the dotted name of key within prefix.
-func (d *decoder) rowName(prefix, key string) string {
-	name := key
-	if prefix != "" {
+// rowName returns the dotted name of key within prefix, and whether it is valid.
+func (d *decoder) rowName(prefix, key string) (name string, ok bool) {
+	if name = key; prefix != "" {
 		at := len(d.names)
 		d.names = append(append(append(d.names, prefix...), '.'), key...)
 		name = alias(d.names[at:])
 	}
-	if key == "" {
+	switch {
+	case key == "":
 		d.wrongf("a name must not be empty")
-	}
-	if len(name) > maxRowName && utf8.RuneCountInString(name) > maxRowName {
+	case len(name) > maxRowName && utf8.RuneCountInString(name) > maxRowName:
 		d.wrongf("a name must be at most %d characters", maxRowName)
+	case len(d.names) > d.maxNames:
+		d.wrongf("the dotted names of nested attributes must be at most %d times as long as the body; use shorter names for the objects", namesFactor)
+	default:
+		return name, true
 	}
-	return name
+	return "", false
 }
 
 // rowValue reads one value that is not an object.

@@ -95,8 +95,7 @@ func (rq *request) batchRows(batch *scoring.Batch, refusal error) (count int, _ 
 			if count > 0 {
 				rq.results = append(rq.results, ',')
 			}
-			rq.results = rq.appendBatchScore(rq.results, batch, count, now)
-			refusal = rq.reserveResults(rq.results)
+			rq.results, refusal = rq.appendBatchScore(rq.results, batch, count, now)
 		}
 		count++
 		// What the row took is free for the next one.
@@ -135,8 +134,22 @@ func (rq *request) batchRow() {
 	rq.scored()
 }
 
-// appendBatchScore scores the row in the score memory, at a time, and appends its result.
-func (rq *request) appendBatchScore(dst []byte, batch *scoring.Batch, index int, at engine.Moment) []byte {
+// appendBatchScore scores the row in the score memory, at a time, appends its result and counts the
+// results. A bandit with many arms takes a turn for it.
+func (rq *request) appendBatchScore(dst []byte, batch *scoring.Batch, index int, at engine.Moment) ([]byte, error) {
+	if batch.ArmBytes(&rq.score.request) <= keepBytes {
+		dst = rq.appendRowScore(dst, batch, index, at)
+		return dst, rq.reserveResults(dst)
+	}
+	out := dst
+	err := rq.inLargeTurn(func(rq *request) error {
+		out = rq.appendRowScore(dst, batch, index, at)
+		return rq.reserveResults(out)
+	})
+	return out, err
+}
+
+func (rq *request) appendRowScore(dst []byte, batch *scoring.Batch, index int, at engine.Moment) []byte {
 	req, a := &rq.score.request, &rq.score.answer
 	rq.server.ask(rq, at)
 	batch.Score(rq.ctx, req, a)
@@ -232,13 +245,13 @@ func (b *batchStream) line() {
 		b.fail(err)
 		return
 	}
-	out := append(rq.appendBatchScore(b.out, &b.batch, b.index, rq.server.decisionTime()), '\n')
-	if err := rq.reserveResults(out); err != nil { // the stream would keep the buffer
+	out, err := rq.appendBatchScore(b.out, &b.batch, b.index, rq.server.decisionTime())
+	if err != nil { // the stream would keep the buffer
 		b.ended = true
 		b.fail(err)
 		return
 	}
-	b.out = out
+	b.out = append(out, '\n')
 	b.index++
 }
 

@@ -60,6 +60,14 @@ type outcomeFailure struct {
 // valueBytes is about the memory of one value of an outcome, from its decoding to the answer.
 const valueBytes = 128
 
+// takeValues counts what a large body is decoded to in the memory for bodies.
+func (rq *request) takeValues() error {
+	if rq.stream.taken == 0 {
+		return nil
+	}
+	return rq.stream.takeMore(valueBytes * bytes.Count(rq.body, []byte{','}))
+}
+
 // leastOutcome is the size of a small outcome in JSON.
 const leastOutcome = len(`{"customerId":"c","outcome":"click"}`)
 
@@ -70,7 +78,7 @@ func (s *Server) respondBulk(rq *request) error {
 	if err := backlog.Check(); err != nil { // it may have filled while the body arrived
 		return err
 	}
-	if err := rq.stream.takeDecoded(valueBytes * bytes.Count(rq.body, []byte{','})); err != nil {
+	if err := rq.takeValues(); err != nil {
 		return err
 	}
 	counted := min(len(rq.body)/leastOutcome, maxOutcomes) // until the number is known

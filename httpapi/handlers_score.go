@@ -28,7 +28,7 @@ func (s *Server) scoreFamily(rq *request) error {
 }
 
 func (s *Server) score(rq *request) (err error) {
-	req, answer := &rq.score.request, &rq.score.answer
+	req := &rq.score.request
 	if req.Explain, err = rq.flag("explain", true); err != nil {
 		return err
 	}
@@ -38,12 +38,33 @@ func (s *Server) score(rq *request) (err error) {
 	if err := rq.scoreBody(); err != nil {
 		return err
 	}
+	return rq.inTurnIfLarge(s.answerScore)
+}
+
+func (s *Server) answerScore(rq *request) error {
+	req, answer := &rq.score.request, &rq.score.answer
 	s.ask(rq, s.decisionTime())
 	if err := s.engine.Score(rq.ctx, req, answer); err != nil {
 		return err
 	}
 	rq.out = appendScore(rq.out, req, answer)
 	return nil
+}
+
+// inTurnIfLarge calls handle, which scores. If that takes more than keepBytes, it starts again in a turn.
+func (rq *request) inTurnIfLarge(handle handler) error {
+	rq.score.request.MaxExplained = keepBytes
+	if err := handle(rq); !errors.Is(err, scoring.ErrAnswerTooLarge) {
+		return err
+	}
+	rq.score.request.MaxExplained = 0
+	return rq.inLargeTurn(handle)
+}
+
+// inLargeTurn calls handle in a turn. The arms that it scored are not held while the answer is sent.
+func (rq *request) inLargeTurn(handle handler) error {
+	defer func() { rq.score.answer.Arms = nil }()
+	return rq.inTurn(rq.server.turns, handle)
 }
 
 // ask fills in what a request for scores does not have from its body.
@@ -172,6 +193,9 @@ func (rq *request) makeRepeatable() {
 
 // offerSetBody reads the body of a ranking into the score memory.
 func (rq *request) offerSetBody() error {
+	if err := rq.takeValues(); err != nil {
+		return err
+	}
 	if err := rq.beginBody(); err != nil {
 		return err
 	}

@@ -185,13 +185,19 @@ func (s *Server) evaluateFamily(rq *request, family string) error {
 		best := &a.Ranked[0]
 		offer, propensity = req.Offers[best.Index].ID, best.Propensity
 	} else {
-		if err := s.engine.Score(rq.ctx, req, a); err != nil {
+		err := rq.inTurnIfLarge(func(rq *request) error {
+			if err := s.engine.Score(rq.ctx, req, a); err != nil {
+				return err
+			}
+			if a.Chosen < 0 {
+				return decision.Invalid("context.offers", "is required: the family's model ranks offers that it is given")
+			}
+			offer, propensity = a.Arms[a.Chosen].OfferID, a.Arms[a.Chosen].Propensity
+			return nil
+		})
+		if err != nil {
 			return err
 		}
-		if a.Chosen < 0 {
-			return decision.Invalid("context.offers", "is required: the family's model ranks offers that it is given")
-		}
-		offer, propensity = a.Arms[a.Chosen].OfferID, a.Arms[a.Chosen].Propensity
 	}
 	dst := jsontext.AppendString(append(rq.out, `{"key":`...), family)
 	dst = jsontext.AppendText(dst, "value", offer)
@@ -435,8 +441,8 @@ func (rq *request) contextRow(begin int) decision.Row {
 	for rq.More() {
 		key := rq.Text()
 		rq.frames[len(rq.frames)-1].key = key
-		switch name := rq.rowName("", key); {
-		case name == "targetingKey" || ofRanking(name):
+		switch name, ok := rq.rowName("", key); {
+		case !ok || name == "targetingKey" || ofRanking(name):
 			rq.Skip()
 		case rq.Kind() == '{':
 			fields += rq.rowObject(name, start, 1)

@@ -38,8 +38,8 @@ type Request struct {
 	Offer  Offer
 	Offers []Offer // of Rank: the offers to rank
 	Valued bool    // the offers have values: their rank is by score × value
-	// MaxExplained bounds the bytes of a ranking's explanations; 0 is MaxAnswer. Beyond it Rank
-	// returns ErrAnswerTooLarge, and there is no decision.
+	// MaxExplained bounds the bytes of a ranking's explanations, or of the arms of a score; 0 is MaxAnswer
+	// for a ranking, and no bound for a score. Beyond it the error is ErrAnswerTooLarge, and there is no decision.
 	MaxExplained int
 }
 

@@ -108,6 +108,16 @@ func (a *Answer) scoreArms(bandit learn.ArmView) {
 	a.Result.Score = a.Arms[a.Chosen].Score
 }
 
+// armBytes returns about how much memory a score takes for the arms of a bandit. All are computed
+// for an explanation, and to choose one.
+func (m *Model) armBytes(req *Request) int {
+	const each = 256
+	if bandit, ok := m.View.(learn.ArmView); ok && (req.Explain || req.Offer.ID == "") {
+		return each * len(bandit.Arms())
+	}
+	return 0
+}
+
 // bandit reports whether the model chooses among arms.
 func (m *Model) bandit() bool {
 	_, ok := m.View.(learn.ArmView)

@@ -73,6 +73,9 @@ func (s *Service) Score(ctx context.Context, req *Request, a *Answer) error {
 	if err := s.find(req, a); err != nil {
 		return err
 	}
+	if req.MaxExplained > 0 && a.target.armBytes(req) > req.MaxExplained {
+		return ErrAnswerTooLarge
+	}
 	if req.DryRun {
 		s.score(ctx, req, a)
 		a.DecisionID = ""
@@ -132,6 +135,9 @@ func (b *Batch) Score(ctx context.Context, req *Request, a *Answer) {
 	a.Model, a.target = b.model.Model, target{Model: b.model}
 	b.service.answer(ctx, decisionlog.RouteBatch, b.served, req, a)
 }
+
+// ArmBytes returns about how much memory the score of a row takes for a bandit's arms.
+func (b *Batch) ArmBytes(req *Request) int { return b.model.armBytes(req) }
 
 // ID returns the id of the model that scores.
 func (b *Batch) ID() string { return b.model.ID }

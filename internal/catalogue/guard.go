@@ -97,6 +97,20 @@ func (t *Thresholds) compare(signal string, most *float64, known map[string]floa
 	}
 }
 
+// levelInSample is the level from which the guard ignores a champion's figures of its training's own rows.
+const levelInSample = 19
+
+// asBar returns a champion without figures that are too good by construction.
+func (m *ModelRecord) asBar(level uint8) *ModelRecord {
+	var metrics struct{ Evaluation string }
+	if m == nil || level < levelInSample || json.Unmarshal(m.Metrics, &metrics) != nil || metrics.Evaluation != "in_sample" {
+		return m
+	}
+	bar := *m
+	bar.Metrics = nil
+	return &bar
+}
+
 // promoted is the metric with which a champion was promoted, else the one it has.
 func (m *ModelRecord) promoted(metric string) (float64, bool) {
 	if v, ok := numbers(m.Promotion.Metrics)[metric]; ok {

@@ -55,7 +55,7 @@ func (c *Catalogue) Transition(tenantID, id string, tr *Transition, at decision.
 	var incumbent *ModelRecord
 	if tr.To == decision.RegistryChampion {
 		incumbent = t.models[f.champion]
-		done.Breaches = tr.Thresholds.breaches(tr.Metrics, old, incumbent)
+		done.Breaches = tr.Thresholds.breaches(tr.Metrics, old, incumbent.asBar(c.settings.Level))
 		if len(done.Breaches) > 0 && !tr.BypassGuard {
 			return done, errGuard(done.Breaches)
 		}

@@ -1,7 +1,10 @@
 package engine
 
 import (
+	"encoding/json"
+	"fmt"
 	"io"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -13,7 +16,9 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/jobs"
+	"github.com/praetor-engine/praetor/internal/engine/registry"
 	"github.com/praetor-engine/praetor/internal/engine/training"
+	"github.com/praetor-engine/praetor/internal/machine"
 )
 
 func TestScheduledModelsAreTrained(t *testing.T) {
@@ -129,4 +134,52 @@ func record(n *node, id string) *catalogue.ModelRecord {
 		n.t.Fatal(err)
 	}
 	return mr.Record()
+}
+
+// The history knows less than the imported state: its weights are of inputs that decide the outcomes,
+// but each value is too rare to be learned.
+func TestAScheduleLeavesABetterImportedState(t *testing.T) {
+	t.Parallel()
+	for _, rows := range []int{120, 600} {
+		n := fresh(t)
+		var all []machine.OutcomeInput
+		weights := map[string]int{}
+		for i := range rows {
+			o := outcome([...]string{"click", "dismiss"}[i%2], fmt.Sprint("c", i), "o")
+			o.Attributes = decision.Row{{Name: "shop", Kind: decision.Text, Text: fmt.Sprint("s", i)}}
+			all, weights[fmt.Sprint("shop=s", i)] = append(all, o), 1-2*(i%2)
+		}
+		n.record(all...)
+		state, _ := json.Marshal(map[string]any{"bias": 0, "weights": weights})
+		m := n.model("m", decision.LogisticRegression, "learningConfig", `{"learnMode":"scheduled"}`, "modelState", string(state))
+		training.NewRetrainer(n.Engine.Training).Look(n.ctx, time.UnixMilli(int64(m.UpdatedAt)).Add(25*time.Hour))
+		l, err := n.Jobs.List(n.ctx, "t1", core.Page{Limit: 100})
+		if err != nil || len(l.Items) == 0 {
+			t.Fatalf("List() = %+v, %v, want a job", l, err)
+		}
+		if j := n.ended(l.Items[0].ID); j.Status != jobs.JobFailed || n.get(m.ID).Version != 1 {
+			t.Errorf("%d rows: the job is %s and the model has version %d, want the imported state", rows, j.Status, n.get(m.ID).Version)
+		}
+		if _, _, err := n.Training.Train(n.ctx, n.w(), m.ID); err != nil || !strings.Contains(string(n.get(m.ID).Metrics), "replaced an imported state") {
+			t.Errorf("%d rows: a training by hand gave %v and %s, want a warning", rows, err, n.get(m.ID).Metrics)
+		}
+	}
+}
+
+// Figures that were measured on the training's own rows are too good. They keep no other model out.
+func TestTheGuardIgnoresAChampionsInSampleFigures(t *testing.T) {
+	t.Parallel()
+	for evaluation, refused := range map[string]bool{"holdout": true, "in_sample": false} {
+		n := fresh(t)
+		champion, challenger := n.rivals()
+		for m, metrics := range map[*catalogue.Model]string{champion: `{"auc":0.9,"logLoss":0.2,"evaluation":"` + evaluation + `"}`, challenger: `{"auc":0.65,"logLoss":0.5}`} {
+			if _, _, err := n.Registry.UpdateModel(n.ctx, n.w(), m.ID, catalogue.ModelFields{Metrics: json.RawMessage(metrics)}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		_, _, err := n.Registry.Transition(n.ctx, n.w(), challenger.ID, registry.Transition{To: decision.RegistryChampion})
+		if (err != nil) != refused {
+			t.Errorf("%s: got %v, want a refusal: %v", evaluation, err, refused)
+		}
+	}
 }

@@ -17,7 +17,7 @@ func TestATrainingWarnsOfSilenceThatIsNotRecorded(t *testing.T) {
 	n := fresh(t, quick)
 	s := shop{node: n, decider: n.model("decider", decision.Scorecard, "family", `"f"`).ID}
 	deaf := s.model("deaf", decision.LogisticRegression, "family", `"f"`).ID
-	s.record(mixed(60)...)
+	s.record(mixed(300)...)
 	if got := s.train(deaf).Metrics.Warnings; len(got) != 0 {
 		t.Errorf("outcomes without decisions: got the warnings %q", got)
 	}

@@ -97,7 +97,7 @@ func (s *Training) submit(ctx context.Context, w core.Write, id, trigger string,
 		return nil, err
 	}
 	return s.jobs.StartFor(&w, mr.TenantID, id, trigger, func(job context.Context, j *jobs.Job) error {
-		err := jobs.Cause(job, s.train(trace.Carry(job, ctx), w, mr, j, on))
+		err := jobs.Cause(job, s.train(trace.Carry(job, ctx), w, mr, j, trigger, on))
 		if err != nil && trigger != jobs.TriggerRequest && !errors.Is(job.Err(), context.Canceled) { // no client waits for it, and it was not cancelled
 			s.Log.Warn().Err(err).Str("tenant", mr.TenantID).Str("model", id).Str("job", j.ID).Str("trigger", trigger).
 				Msg("a training failed; the model stays as it was")
@@ -118,7 +118,7 @@ func enough(n int64) error {
 }
 
 // train fits the model outside of its actor and proposes the result.
-func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j *jobs.Job, on *lakes.Period) error {
+func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j *jobs.Job, trigger string, on *lakes.Period) error {
 	rec := mr.Record()
 	spec, err := modelconfig.SpecOf(&rec.Model)
 	if err != nil {
@@ -145,9 +145,10 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if src.ByCustomer, err = learn.HoldsOutCustomers(ctx, &spec, src); err != nil {
 		return err
 	}
+	before := mr.Actor.Published().View
 	trained, err := s.trainer(spec.Type)(ctx, spec, data, learn.TrainOptions{
 		Seed: through, Progress: j.Report, PlainSets: s.Level() < command.LevelSets, Memory: int(s.Memory.Limit / memoryPart),
-		Before: mr.Actor.Published().View,
+		Before: before,
 	})
 	if err != nil {
 		return err
@@ -155,6 +156,11 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	trained.Metrics.Warnings = append(warnings(&spec, &trained.Metrics), firstContactWarnings(&spec)...)
 	if s.Level() < command.LevelEvidence {
 		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.EvidenceOf(&rec.Model, &spec).Blends())...)
+	}
+	if t, ok := types.Of(spec.Type); ok && rec.LastTrainedAt == 0 && before != nil && !t.Learns(&spec) {
+		if err := checkImported(ctx, before, src, &trained.Metrics, trigger); err != nil {
+			return err
+		}
 	}
 	src.Describe(&trained.Metrics)
 	metrics, err := json.Marshal(trained.Metrics)

@@ -61,6 +61,8 @@ type Config struct {
 	// HTTP makes the requests; nil is a client of its own with kept connections
 	// and without redirects.
 	HTTP *http.Client
+	// OnStale is called for each answer of a node that may lack acknowledged writes (X-Stale); it may be nil.
+	OnStale func()
 }
 
 // DefaultConfig is the configuration for an engine at url, or at several.
@@ -302,6 +304,9 @@ func (c *conn) answered(r *call, resp *http.Response) {
 		*r.stale = stale
 	}
 	if stale { // a read: the index is that node's, and others may not have it
+		if c.cfg.OnStale != nil {
+			c.cfg.OnStale()
+		}
 		return
 	}
 	raise(&c.written, index)

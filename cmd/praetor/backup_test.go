@@ -181,6 +181,22 @@ func TestSaveOfANodeWithoutALeader(t *testing.T) {
 	}
 }
 
+func TestAnswersOfANodeWithoutALeader(t *testing.T) {
+	for args, want := range map[string]int{"keys list": exitOK, "outcomes export " + filepath.Join(t.TempDir(), "o.ndjson"): exitFailed} {
+		for _, stale := range []bool{false, true} {
+			engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("X-Stale", fmt.Sprint(stale))
+				_, _ = w.Write([]byte(`{"data":[]}`))
+			}))
+			var out bytes.Buffer
+			code := run(t.Context(), append(strings.Fields(args), "--url", engine.URL, "--key", "k"), &environment{out: &out, err: &out})
+			if engine.Close(); stale && code != want || !stale && code != exitOK || strings.Contains(out.String(), "may lack") != stale {
+				t.Errorf("%s, stale %v: got exit code %d, %s", args, stale, code, &out)
+			}
+		}
+	}
+}
+
 func TestSaveEndsWhenNothingArrives(t *testing.T) {
 	backup, ended := backupBytes(t), make(chan struct{})
 	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -58,6 +58,7 @@ type environment struct {
 	out, err io.Writer
 	start    demo.Starter // starts an engine for the demo; nil: none can be
 	unknown  []string     // environment variables that look like settings and are none
+	stale    staleAnswers
 }
 
 // startEngine starts the engine of the demo.

@@ -5,8 +5,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/praetor-engine/praetor/client"
@@ -23,6 +25,29 @@ type target struct {
 	CA              string        `name:"ca" env:"PRAETOR_CA" type:"path" placeholder:"FILE" group:"Connection" help:"PEM certificates of the CA that the engine's is from, where it is a private one (${env})."`
 	Timeout         time.Duration `env:"PRAETOR_TIMEOUT" default:"60s" group:"Connection" help:"Longest time for the calls of a command; where it moves outcomes or a backup, for each wait. It does not limit a training, a move, events tail or mcp. 0 is no limit (${env}; ${default})."`
 	JSON            bool          `name:"json" env:"PRAETOR_JSON" help:"Print JSON instead of a table (${env})."`
+
+	onStale func()
+}
+
+// BeforeApply is called by the parser.
+func (t *target) BeforeApply(stale *staleAnswers) error {
+	t.onStale = func() { stale.Store(true) }
+	return nil
+}
+
+// staleAnswers is true once a node has answered that gets no new writes.
+type staleAnswers struct{ atomic.Bool }
+
+// report warns of them after a command that succeeded, and returns its exit code.
+func (s *staleAnswers) report(w io.Writer, command string) int {
+	if !s.Load() {
+		return exitOK
+	}
+	fmt.Fprintln(w, "praetor: the answer may lack acknowledged writes: its node knows no leader, or its disk is full. Ask another node with --url")
+	if command == "export" || command == "verify" { // these promise to be complete
+		return exitFailed
+	}
+	return exitOK
 }
 
 // connection is a target with a tenant's key, or with the operator's key and the
@@ -47,7 +72,7 @@ func (t *target) operatorFor(tenant string) (*client.Client, error) {
 
 func (t *target) connect(key, tenant string) (*client.Client, error) {
 	cfg := client.DefaultConfig(t.URL, key)
-	cfg.Tenant = tenant
+	cfg.Tenant, cfg.OnStale = tenant, t.onStale
 	if t.CA != "" {
 		b, err := os.ReadFile(t.CA)
 		if err != nil {

@@ -36,7 +36,7 @@ func run(ctx context.Context, args []string, env *environment) int {
 		kong.Writers(env.out, env.err),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
 		kong.BindTo(ctx, (*context.Context)(nil)),
-		kong.Bind(env),
+		kong.Bind(env, &env.stale),
 	)
 	if err != nil {
 		fmt.Fprintln(env.err, "praetor:", err)
@@ -56,5 +56,5 @@ func run(ctx context.Context, args []string, env *environment) int {
 		fmt.Fprintln(env.err, "praetor:", explain(err))
 		return exitFailed
 	}
-	return exitOK
+	return env.stale.report(env.err, command.Selected().Name)
 }

@@ -26,6 +26,9 @@ func (c *modelsExport) Run(ctx limited, env *environment, engine *client.Client,
 	if err != nil {
 		return err
 	}
+	if c.Format == api.FormatPMML {
+		fmt.Fprintln(env.err, "note: PMML has no arrays. If the model has an input that is sent as an array, other tools score such rows differently")
+	}
 	_, err = env.out.Write(document)
 	return err
 }

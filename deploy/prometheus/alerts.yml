@@ -275,6 +275,14 @@ groups:
           summary: "A scheduled or automatic training failed in the last 6 hours; its model stays as it was"
           runbook: docs/runbook.md#praetortrainingfails
 
+      - alert: PraetorEndpointFails
+        expr: sum by (job) (rate(praetor_endpoint_degraded_total[5m])) > 0.05 * sum by (job) (rate(praetor_endpoint_queries_total[5m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 5 % of the scores of external models are fallbacks"
+          runbook: docs/runbook.md#praetorendpointfails
+
       - alert: PraetorWebhooksFail
         expr: max by (job) (praetor_webhooks_failing) > 0
         for: 15m

@@ -277,6 +277,24 @@ tests:
       - eval_time: 8h
         alertname: PraetorTrainingFails
 
+  - name: an endpoint fails seldom, and then always
+    interval: 1m
+    input_series:
+      - series: 'praetor_endpoint_queries_total{job="praetor", instance="n1"}'
+        values: '0+100x60'
+      - series: 'praetor_endpoint_degraded_total{job="praetor", instance="n1"}'
+        values: '0+1x30 130+100x29'
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: PraetorEndpointFails
+      - eval_time: 45m
+        alertname: PraetorEndpointFails
+        exp_alerts:
+          - exp_labels: {severity: warning, job: praetor}
+            exp_annotations:
+              summary: "More than 5 % of the scores of external models are fallbacks"
+              runbook: docs/runbook.md#praetorendpointfails
+
   - name: no node answers, and then none is a target
     interval: 1m
     input_series:

@@ -58,6 +58,8 @@ type Config struct {
 	TrainTimeout time.Duration
 	// MaxMemory is what the process may take, in bytes; 0: no limit is known.
 	MaxMemory int64
+	// MemoryInterval is the time between two measurements of the memory.
+	MemoryInterval time.Duration
 	// CheckInterval is the time between two comparisons of the nodes' states.
 	CheckInterval time.Duration
 	// MonitorScores is how many served scores this node keeps until outcomes follow,
@@ -126,6 +128,7 @@ func DefaultConfig(dataDir string) Config {
 		TrainWorkers:      1,
 		TrainTimeout:      jobs.DefaultTimeout,
 		MaxMemory:         core.DefaultMaxMemory(),
+		MemoryInterval:    time.Second,
 		CheckInterval:     core.DefaultCheckInterval,
 		MonitorScores:     monitor.DefaultScores, MonitorWindow: time.Duration(monitor.DefaultWindow) * time.Millisecond, MonitorInterval: monitoring.DefaultInterval,
 		Decisions:   decisionlog.DefaultOptions("", ""),
@@ -160,6 +163,9 @@ func (c *Config) Validate() error {
 	}
 	if c.MonitorWindow < time.Minute || c.MonitorWindow.Milliseconds() > monitor.MaxWindow {
 		errs = append(errs, fmt.Errorf("engine: MonitorWindow must be a minute to 7 days, got %v", c.MonitorWindow))
+	}
+	if c.MemoryInterval <= 0 {
+		errs = append(errs, fmt.Errorf("engine: MemoryInterval must be above 0, got %v", c.MemoryInterval))
 	}
 	if c.MonitorInterval <= 0 {
 		errs = append(errs, fmt.Errorf("engine: MonitorInterval must be above 0, got %v", c.MonitorInterval))

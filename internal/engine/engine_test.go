@@ -125,6 +125,9 @@ func fresh(t testing.TB, change ...func(*Config)) *node {
 // score does not change the digest.
 func unmonitored(c *Config) { c.MonitorScores = 0 }
 
+// memoryByHand nodes do not measure their memory by themselves: the test sets the room, and calls Watch.
+func memoryByHand(c *Config) { c.MaxMemory, c.MemoryInterval = 0, time.Hour }
+
 // until waits for a condition that nothing signals.
 func until(t testing.TB, ctx context.Context, is func() bool) {
 	t.Helper()

@@ -24,7 +24,7 @@ import (
 // deleting, and takes all writes again when there is room.
 func TestShortMemoryRefusesGrowth(t *testing.T) {
 	t.Parallel()
-	n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else looks
+	n := fresh(t, memoryByHand)
 	m := n.model("m", decision.ThompsonBandit)
 	other := n.model("other", decision.ThompsonBandit)
 	n.Memory.Full.Store(true)
@@ -68,7 +68,7 @@ func (n *node) memoryOf(tenant string) int64 { return n.Machine.Shares.Account(t
 // A tenant that fills the memory is refused, also in its sandboxes and within one request. The
 // others go on, and so does the tenant when it has deleted a model.
 func TestATenantHasAQuotaOfMemory(t *testing.T) {
-	n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else sets the room
+	n := fresh(t, memoryByHand)
 	n.newTenant("quiet")
 	sandbox, _, err := n.Access.CreateSandbox(n.ctx, n.w())
 	if err != nil {
@@ -161,7 +161,7 @@ func TestChargesEndWithTheirTenant(t *testing.T) {
 // The silence of a tenant beyond its quota waits, and does not hold up that of others.
 func TestSilenceNextToATenantBeyondItsQuota(t *testing.T) {
 	t.Parallel()
-	n := fresh(t, quick, func(c *Config) { c.MaxMemory = 0 })
+	n := fresh(t, quick, memoryByHand)
 	m := n.model("m", decision.ContextualBandit)
 	n.newTenant("large")
 	n.tenant = "large"
@@ -203,7 +203,7 @@ func TestTenantsTogetherDoNotOverfillANode(t *testing.T) {
 	t.Parallel()
 	const limit, free = 100 << 20, 10 << 20
 	for _, tenants := range []int{1, 30} {
-		n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else sets the room
+		n := fresh(t, memoryByHand)
 		var writes []core.Write
 		var m *catalogue.Model
 		for i := range tenants {
@@ -242,7 +242,7 @@ func TestTenantsTogetherDoNotOverfillANode(t *testing.T) {
 
 // A reward without an optimization is stored once for each that has its name.
 func TestRewardsForManyOptimizationsMustFitTheQuota(t *testing.T) {
-	n := fresh(t, func(c *Config) { c.MaxMemory = 0 })
+	n := fresh(t, memoryByHand)
 	n.newTenant("quiet")
 	var reward string
 	for range 10 {

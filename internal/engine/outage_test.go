@@ -67,11 +67,9 @@ func noRoom(n *node, begin bool) {
 	}
 }
 
-func withoutMemoryLimit(c *Config) { c.MaxMemory = 0 }
-
 func (c outageCase) test(t *testing.T, clientIDs bool) {
 	t.Parallel()
-	n := fresh(t, withoutMemoryLimit).naming(clientIDs)
+	n := fresh(t, memoryByHand).naming(clientIDs)
 	n.Outcomes.RecordSilence(n.ctx, now())
 	m := n.model("m", decision.ThompsonBandit, "learningConfig", `{"reward":{"silence":"negative"}}`)
 	x := n.experiment(definition("e", "active", m.ID, 100, n.model("other", decision.ThompsonBandit, "family", `"`+m.Family+`"`).ID, 0))
@@ -265,7 +263,7 @@ func TestACrashInATenantsOutage(t *testing.T) {
 // A tenant that grows by outcomes stops just below its quota. Its outage lasts until an outcome fits.
 func TestAnOutageJustBelowTheQuota(t *testing.T) {
 	t.Parallel()
-	n := fresh(t, withoutMemoryLimit)
+	n := fresh(t, memoryByHand)
 	m := n.model("m", decision.ContextualBandit)
 	n.decide(m.ID, "C1", travel)
 	n.Memory.Watch(n.Log)

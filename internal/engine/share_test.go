@@ -98,7 +98,7 @@ func TestWideOutcomesGoInSmallPortions(t *testing.T) {
 // With blend, a model that does not learn scores each outcome while the log is applied.
 func TestScoresOfBlendCountInPortions(t *testing.T) {
 	t.Parallel()
-	n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else sets the margin
+	n := fresh(t, memoryByHand)
 	const rule = `{"field":"a","operator":"contains","value":"x","points":1}`
 	config := `{"rules":[` + strings.Repeat(rule+",", 499) + rule + `]}`
 	card := func(key, family, adaptive string) string {

@@ -22,7 +22,7 @@ var wideScope = &catalogue.KeyScope{Families: slices.Repeat([]string{strings.Rep
 // What a sandbox stores counts for its tenant, and is refused beyond the quota.
 func TestWhatATenantStoresIsInItsQuota(t *testing.T) {
 	t.Parallel()
-	n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else sets the room
+	n := fresh(t, memoryByHand)
 	sandbox, _, err := n.Access.CreateSandbox(n.ctx, n.w())
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestWhatATenantStoresIsInItsQuota(t *testing.T) {
 // Keys count at once, not only from the next measurement on. An ordinary key is made on a full node too.
 func TestKeysDoNotFillANode(t *testing.T) {
 	t.Parallel()
-	n := fresh(t, func(c *Config) { c.MaxMemory = 0 }) // nobody else sets the room
+	n := fresh(t, memoryByHand)
 	n.Memory.Room.Store(1 << 20)
 	var err error
 	for i := 0; i < 12 && err == nil; i++ {

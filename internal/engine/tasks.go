@@ -111,6 +111,6 @@ func (e *Engine) periodicTasks() []*task {
 		{name: "absent_nodes", interval: 2 * time.Second, begin: at(outcomes.NewAbsences(e.Outcomes).Look)},
 		{name: "lake", interval: min(time.Second, e.config.Lake.Every), leader: true, begin: func() work { return lakes.NewWriter(e.Lakes).Look }},
 		{name: "lake_decisions", interval: e.config.Lake.Every, begin: always(func(ctx context.Context, _ time.Time) { e.Lakes.ShipDecisions(ctx) })},
-		{name: "memory", interval: time.Second, begin: at(func(context.Context, decision.Time) { e.Memory.Watch(e.Log) })},
+		{name: "memory", interval: e.config.MemoryInterval, begin: at(func(context.Context, decision.Time) { e.Memory.Watch(e.Log) })},
 	}
 }

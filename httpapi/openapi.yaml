@@ -630,7 +630,7 @@ paths:
       summary: What needs attention
       description: The rules that models break now, by model. Paused and archived models have none. An alert that was put off has `snoozedUntil`.
       parameters:
-        - {name: rule, in: query, schema: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing, answers_late, calibration_off, never_trained, input_changed]}}
+        - {name: rule, in: query, schema: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing, answers_late, calibration_off, never_trained, input_changed, endpoint_failing]}}
         - {name: modelId, in: query, description: the id or the key of a model, schema: {type: string, maxLength: 255}}
         - {name: severity, in: query, schema: {type: string, enum: [info, warning, critical]}}
         - {name: state, in: query, description: "those that stand, the newest 20 of each model that were closed, or both", schema: {type: string, enum: [open, closed, all], default: open}}
@@ -6980,7 +6980,7 @@ components:
         snoozedBy: {type: string, description: who put it off}
         closing: {type: boolean, description: "true while an open alert's rule is not broken: it closes after an hour of that. `value` and `message` are then those with which it opened"}
         modelId: {type: string}
-        rule: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing, answers_late, calibration_off, never_trained, input_changed]}
+        rule: {type: string, enum: [no_responses, one_class, auc_low, score_psi, responses_drop, predictor_psi, bandit_collapsed, bandit_converged, impressions_missing, answers_late, calibration_off, never_trained, input_changed, endpoint_failing]}
         severity: {type: string, enum: [info, warning, critical]}
         threshold: {type: number, format: double}
         goodWhen: {type: string}

@@ -128,7 +128,7 @@ const LevelOpenSilence = 14
 
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
-const LevelMoves = 18
+const LevelMoves = 19
 
 // LevelOfferNumbers is the level from which a contextual bandit samples an offer's numbers at every outcome.
 const LevelOfferNumbers = 15

@@ -11,6 +11,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/monitoring"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
@@ -83,6 +84,26 @@ func TestFallbacksHoldBackAPromotion(t *testing.T) {
 				t.Errorf("the challenger is %s", got)
 			}
 		})
+	}
+}
+
+func TestAnEndpointThatFailsOpensAnAlert(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		answer string
+		level  uint8
+		want   int
+	}{{`down`, 19, 1}, {`down`, 18, 0}, {`{"scores":[{"offerId":"b","score":0.5}]}`, 19, 0}} {
+		n, _, _ := externalRivals(t, c.answer)
+		n.applyAtLevel(c.level)
+		for range 10 {
+			n.answer(scoring.Request{Family: "f", Offers: named("a", "b")})
+		}
+		n.Monitoring.Scores.Replicate(n.ctx, now())
+		monitoring.NewWatcher(n.Monitoring).Look(n.ctx, now())
+		if got := n.alertsOf(n.tenant, monitoring.AlertFilter{Rule: "endpoint_failing", Severity: "critical"}); len(got) != c.want {
+			t.Errorf("%+v: got the alerts %+v", c, got)
+		}
 	}
 }
 

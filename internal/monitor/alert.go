@@ -35,6 +35,7 @@ const (
 	RuleCalibration   = "calibration_off"
 	RuleUntrained     = "never_trained"
 	RuleChanged       = "input_changed"
+	RuleEndpoint      = "endpoint_failing"
 )
 
 // Rule says what is looked at, and when it is good. Audit entries and events have its
@@ -81,6 +82,7 @@ const (
 
 // Rules are all rules, in the order in which alerts are listed.
 var Rules = []Rule{
+	{RuleEndpoint, Critical, fallbackShare, "the endpoint of an external model gives scores", "10 recent decisions, and 5 % of them all, had the fallback or a clamped score"},
 	{RuleNoResponses, Critical, silentDays, "outcomes come in every day", "no outcome came in for 2 days though the model is in use"},
 	{RuleOneClass, Critical, leastResponses, "the outcomes of a week are positive and negative ones", "at least 100 outcomes of a week are all positive or all negative"},
 	{RuleAUC, Warning, lowAUC, "the AUC of the served scores over a week is 0.55 or more", "the AUC over a week is below 0.55, with 50 positive and 50 negative outcomes: the scores hardly tell them apart"},
@@ -167,7 +169,7 @@ func (l *Life) Alerts(model string, now decision.Time) []Alert {
 			}
 		}
 	}
-	return all
+	return l.withFallbacks(all, model, now)
 }
 
 // sum adds the days from one to another, both included.

@@ -16,13 +16,14 @@ import (
 // A store in which an alert is snoozed has version 2, where each alert ends with its snooze:
 // builds that do not know them write the same as this one as long as there are none.
 // Version 3 also has Day.Unshown after each day; it is written only where one is not 0. So is version 4,
-// which adds Day.Late, and version 5, which adds Day.Changed.
+// which adds Day.Late, version 5, which adds Day.Changed, and version 6, which ends each life with its Fallbacks.
 const (
-	storeVersion   = 1
-	snoozedVersion = 2
-	unshownVersion = 3
-	lateVersion    = 4
-	changedVersion = 5
+	storeVersion     = 1
+	snoozedVersion   = 2
+	unshownVersion   = 3
+	lateVersion      = 4
+	changedVersion   = 5
+	fallbacksVersion = 6
 )
 
 // The encoded sizes of the smallest of each.
@@ -55,12 +56,15 @@ func (c *Capture) version() byte {
 	version := byte(storeVersion)
 	for _, models := range c.lives {
 		for _, l := range models {
+			if l.Fallbacks.Degraded > 0 {
+				return fallbacksVersion
+			}
 			for _, d := range l.Days {
 				switch {
 				case len(d.Changed) > 0:
-					return changedVersion
+					version = changedVersion
 				case d.Late != 0:
-					version = lateVersion
+					version = max(version, lateVersion)
 				case d.Unshown != 0:
 					version = max(version, unshownVersion)
 				}
@@ -113,6 +117,10 @@ func (l *Life) append(b []byte, version byte) []byte {
 	for _, r := range l.Resets {
 		b = wire.AppendVarint(wire.AppendString(b, r.Scope), int64(r.At))
 	}
+	if f := &l.Fallbacks; version >= fallbacksVersion {
+		b = wire.AppendUvarint(wire.AppendUvarint(b, f.Decisions), f.Degraded)
+		b = wire.AppendVarint(wire.AppendVarint(b, int64(f.Last)), int64(f.Halved))
+	}
 	return b
 }
 
@@ -157,8 +165,8 @@ func (h *Histogram) append(b []byte) []byte {
 func Read(s string) (*Capture, error) {
 	r := wire.NewReader(s)
 	version := r.Byte()
-	if version < storeVersion || version > changedVersion {
-		r.Fail("want a store of version %d to %d, got %d", storeVersion, changedVersion, version)
+	if version < storeVersion || version > fallbacksVersion {
+		r.Fail("want a store of version %d to %d, got %d", storeVersion, fallbacksVersion, version)
 	}
 	c := &Capture{lives: map[string]map[string]*Life{}}
 	for range r.Count(minTenant) {
@@ -202,6 +210,9 @@ func readLife(r *wire.Reader, model string, version byte) *Life {
 	l.Open, l.Closed = readAlerts(r, model, Open, version), readAlerts(r, model, Closed, version)
 	for range r.Count(minReset) {
 		l.Resets = append(l.Resets, Reset{strings.Clone(r.String()), decision.Time(r.Varint())})
+	}
+	if version >= fallbacksVersion {
+		l.Fallbacks = Fallbacks{r.Uvarint(), r.Uvarint(), decision.Time(r.Varint()), decision.Time(r.Varint())}
 	}
 	return l
 }

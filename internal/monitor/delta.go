@@ -40,6 +40,9 @@ type Delta struct {
 	ResponsePositives uint64 `json:"responsePositives,omitempty"`
 	// Arms are those that a bandit chose or could have chosen.
 	Arms []ArmCount `json:"arms,omitempty"`
+	// Decisions are those of a model with an endpoint.
+	Decisions uint32 `json:"decisions,omitempty" since:"19"`
+	Degraded  uint32 `json:"degraded,omitempty" since:"19"`
 }
 
 // check refuses what would not fit.
@@ -54,7 +57,7 @@ func (d *Delta) check() error {
 	if len(d.Arms) > MaxArms+1 {
 		return decision.Errorf(decision.KindInternal, "want at most %d arms, got %d", MaxArms+1, len(d.Arms))
 	}
-	if math.IsNaN(d.LogLoss) || d.LogLoss < 0 || math.IsInf(d.LogLoss, 0) || d.ResponsePositives > d.Responses {
+	if math.IsNaN(d.LogLoss) || d.LogLoss < 0 || math.IsInf(d.LogLoss, 0) || d.ResponsePositives > d.Responses || d.Degraded > d.Decisions {
 		return decision.Errorf(decision.KindInternal, "a delta of model %q is not in order", d.Model)
 	}
 	return nil

@@ -74,6 +74,7 @@ type Track struct {
 	scores   atomic.Pointer[[]*scoreCounts] // one, or manyCopies; nil: never served
 	first    atomic.Int64                   // when this process first served the model
 	arms     atomic.Pointer[armCounts]      // nil: it never chose
+	asked    atomic.Uint64                  // decisions of an endpoint; the upper half has the degraded ones
 }
 
 // scoreCounts are counts of scores. Those of a busy model have several copies, so that
@@ -336,6 +337,7 @@ func (r *Recorder) Take(now decision.Time) []Delta {
 		served, arms := t.take(), t.arms.Load().take(today)
 		if len(served) > 0 || len(arms) > 0 {
 			d := Delta{Tenant: t.Tenant, Model: t.Model, Day: int32(today), Scores: served, Arms: arms}
+			d.Decisions, d.Degraded = t.takeAsked()
 			key := pendingKey{t, today}
 			pending[key].addTo(&d)
 			delete(pending, key)

@@ -45,7 +45,8 @@ type Life struct {
 	// the order of the log.
 	Open, Closed []AlertRecord
 	// Resets are the newest of those that somebody made, oldest first.
-	Resets []Reset
+	Resets    []Reset
+	Fallbacks Fallbacks
 
 	era uint64 // see Store
 }
@@ -185,7 +186,7 @@ func (b *Store) Unrespond(tenant, model string, at, now decision.Time, positive 
 }
 
 // Add adds what a node learned. A delta of a day that is not stored is dropped, but
-// for the time of its responses.
+// for the time of its responses and its fallbacks.
 func (b *Store) Add(d *Delta, now decision.Time) error {
 	if err := d.check(); err != nil {
 		return err
@@ -195,6 +196,9 @@ func (b *Store) Add(d *Delta, now decision.Time) error {
 	l := b.life(d.Tenant, d.Model, now)
 	if d.Responses > 0 {
 		l.LastResponse = max(l.LastResponse, now)
+	}
+	if d.Decisions > 0 {
+		l.Fallbacks.add(d.Decisions, d.Degraded, now)
 	}
 	day := b.day(l, Date(d.Day), now)
 	if day == nil {

@@ -117,11 +117,15 @@ func (s *Service) find(req *Request, a *Answer) error {
 	return a.take(x.Models[champion], nil)
 }
 
-// countDecision counts a decision of a model with an endpoint for the customer's variant, if that has
-// the model. The request may name the model: a client may ask for the assignment first.
+// countDecision counts a decision of a model with an endpoint for its monitoring, and for the customer's
+// variant if that has the model. The request may name the model: a client may ask for the assignment first.
 func (s *Service) countDecision(req *Request, a *Answer, degraded bool) {
 	t := &a.target
-	if !t.external() || req.CustomerID == "" {
+	if !t.external() {
+		return
+	}
+	t.Track.Asked(degraded)
+	if req.CustomerID == "" {
 		return
 	}
 	x := t.running

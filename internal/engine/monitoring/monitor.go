@@ -116,7 +116,13 @@ func (t *ServedScores) Replicate(ctx context.Context, now decision.Time) {
 	if t.recorder == nil {
 		return
 	}
-	for part := range slices.Chunk(t.recorder.Take(now), deltasInParcel) {
+	deltas := t.recorder.Take(now)
+	if t.Level() < monitor.LevelFallbacks {
+		for i := range deltas {
+			deltas[i].Decisions, deltas[i].Degraded = 0, 0
+		}
+	}
+	for part := range slices.Chunk(deltas, deltasInParcel) {
 		t.sent++
 		t.unsent = append(t.unsent, parcel{fmt.Sprintf("%s/%d", t.boot, t.sent), part})
 	}

@@ -20,6 +20,9 @@ const plain: Record<string, (alert: any) => string> = {
 /** Rules about what a family is sent, not about how one of its models scores. */
 const ofData = ["no_responses", "one_class", "responses_drop", "impressions_missing", "predictor_psi", "input_changed"];
 
+/** A collapse puts a bandit's verdict in doubt, and fallbacks spoil the figures of a model's scores. */
+const hides: Record<string, string[]> = { bandit_collapsed: ["bandit_converged"], endpoint_failing: ["auc_low", "score_psi"] };
+
 /** What the alerts of one entry have in common, as the entry says it once. */
 export const phase = (a: any): string => JSON.stringify([!!a.closing, a.snoozedUntil && snoozed(a)]);
 
@@ -40,8 +43,7 @@ export const told = (all: any[]): string => (all[0].closing ? "No longer true, a
 
 /** The same without whether it is still true. */
 export function said(all: any[]): string {
-  // A collapse that needs a look puts the verdict in doubt.
-  const alerts = all.some((a) => a.rule === "bandit_collapsed") ? all.filter((a) => a.rule !== "bandit_converged") : all;
+  const alerts = all.filter((a) => !all.some((other) => hides[other.rule]?.includes(a.rule)));
   const drifts = alerts.filter((a) => a.rule === "predictor_psi").sort((a, b) => b.value - a.value);
   const moved = [...new Set<string>(drifts.map((a) => field(a.field)))], others = alerts.filter((a) => a.rule !== "predictor_psi" && a.modelId === alerts[0].modelId).map((a) => plain[a.rule]?.(a) ?? a.message);
   if (moved.length) others.push(`${moved.length > 4 ? plural(moved.length, "input") : list(moved)} ${moved.length > 1 ? "look" : "looks"} different from what it was trained on`);

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"math"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -98,6 +99,28 @@ func TestRoundTrips(t *testing.T) {
 					}
 				}
 			})
+		}
+	}
+}
+
+// Other tools would take an array for one category, and give other scores.
+func TestAModelThatReadsAnArrayHasNoPMML(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	all := mixed(600)
+	for i := range all[:300] { // not in the newest page
+		all[i].Attributes = append(decision.Row{{Name: "likes", Kind: decision.Member, Text: "music"}}, all[i].Attributes...).Sort()
+	}
+	n.record(all...)
+	card := func(key, field string) string {
+		return n.model(key, decision.Scorecard, "config", `{"rules":[{"field":"`+field+`","operator":"contains","value":"music","points":10}]}`).ID
+	}
+	fitted := n.model("fitted", decision.LogisticRegression, "config", `{"crosses":[]}`).ID
+	n.train(fitted)
+	for id, refused := range map[string]bool{fitted: true, card("array", "likes"): true, card("text", "title"): false} {
+		_, err := n.Registry.ExportModel(n.ctx, n.tenant, id, registry.FormatPMML, registry.ExportOptions{})
+		if got := err != nil && strings.Contains(err.Error(), "inputs[likes]"); got != refused || !refused && err != nil {
+			t.Errorf("%s: ExportModel() = %v, want a refusal: %v", n.get(id).Key, err, refused)
 		}
 	}
 }

@@ -27,6 +27,6 @@
 //
 // A model that no PMML document can say is refused with KindUnprocessable and the
 // rules or weights at fault: a field that is compared with numbers and with texts,
-// a field with a number's weight and weights of categories, and names or texts
-// with characters that XML 1.0 cannot hold.
+// a field with a number's weight and weights of categories, a field that is sent as
+// an array, and names or texts with characters that XML 1.0 cannot hold.
 package pmml

@@ -43,6 +43,7 @@ func Logistic(w io.Writer, meta Meta, weights logistic.Weights) error {
 		}
 		taken[f.Name] = true
 		checkWeights(&p, f)
+		meta.checkInput(&p, f.Name)
 		if f.Numeric {
 			mf := doc.input(&m.model, f.Name, typeDouble)
 			mf.MissingReplacement, mf.MissingTreatment = number(f.Mean), "asValue"

@@ -16,14 +16,16 @@ import (
 	"github.com/praetor-engine/praetor/internal/learn/scorecard"
 )
 
-// Meta is what the document's header says of the model. Nothing in it changes a
-// score, and what is empty is left out.
+// Meta is what is known of the model besides its state. Nothing in it changes a
+// score, and what is empty is left out of the header.
 type Meta struct {
 	ModelKey           string
 	Name               string
 	Version            uint64
 	Timestamp          string // written as it is
 	ApplicationVersion string // of praetor
+	// Arrays are the fields that clients send as arrays. A model that reads one is refused.
+	Arrays map[string]bool
 }
 
 // Write writes the model that the view scores with. Only scorecards and logistic
@@ -75,6 +77,13 @@ func (m *Meta) check(p *decision.Problems) {
 	checkText(p, "name", m.Name)
 	checkText(p, "timestamp", m.Timestamp)
 	checkText(p, "applicationVersion", m.ApplicationVersion)
+}
+
+// checkInput notes a field that the model reads, if it is sent as an array.
+func (m *Meta) checkInput(p *decision.Problems, name string) {
+	if m.Arrays[name] {
+		p.Addf("inputs["+name+"]", "is sent as an array, and a field of PMML has one value; send its members as booleans, or leave it out of the model")
+	}
 }
 
 // refuse makes the problems of a model one error, nil when there are none.

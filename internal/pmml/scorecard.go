@@ -30,6 +30,10 @@ func Scorecard(w io.Writer, meta Meta, card scorecard.Card) error {
 	var p decision.Problems
 	meta.check(&p)
 	types := fieldTypes(&p, card.Rules)
+	fields := slices.Sorted(maps.Keys(types))
+	for _, field := range fields {
+		meta.checkInput(&p, field)
+	}
 	if err := refuse(op, &p); err != nil {
 		return err
 	}
@@ -38,7 +42,7 @@ func Scorecard(w io.Writer, meta Meta, card scorecard.Card) error {
 	m.Name, m.Function = meta.ModelKey, "regression"
 	doc.Model = m
 	taken := names{}
-	for _, field := range slices.Sorted(maps.Keys(types)) {
+	for _, field := range fields {
 		taken[field] = true
 		doc.input(&m.model, field, types[field])
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/history"
 	"github.com/praetor-engine/praetor/internal/jsontext"
 	"github.com/praetor-engine/praetor/internal/learn/boosted"
 	"github.com/praetor-engine/praetor/internal/learn/types"
@@ -86,22 +87,53 @@ func (s *Registry) ExportModel(ctx context.Context, tenant, id string, format Fo
 		}
 		return exportLightGBM(mr.Record(), state, format)
 	case FormatPMML:
-		return exportPMML(mr)
+		return s.exportPMML(mr)
 	}
 	return Document{}, decision.Invalid("format", "must be %s, %s, %s or %s, got %.40q",
 		FormatPraetor, FormatLightGBMText, FormatLightGBMJSON, FormatPMML, string(format))
 }
 
 // exportPMML returns what scores as PMML.
-func exportPMML(mr *machine.Model) (Document, error) {
+func (s *Registry) exportPMML(mr *machine.Model) (Document, error) {
 	m := &mr.Record().Model
 	p := mr.Actor.Published()
 	if p.Fault != nil {
 		return Document{}, p.Fault.Err()
 	}
+	arrays, err := s.arrayFields(mr.TenantID, m.Family)
+	if err != nil {
+		return Document{}, err
+	}
 	var b bytes.Buffer
-	err := pmml.Write(&b, pmml.Meta{ModelKey: m.Key, Name: m.Name, Version: m.Version, Timestamp: m.UpdatedAt.String()}, p.View)
+	err = pmml.Write(&b, pmml.Meta{ModelKey: m.Key, Name: m.Name, Version: m.Version, Timestamp: m.UpdatedAt.String(), Arrays: arrays}, p.View)
 	return Document{mediaXML, b.Bytes()}, err
+}
+
+// arrayFields returns the fields that are arrays in the newest outcomes, except in those of other
+// families. A model's state does not say that: a member has a weight as any category has.
+func (s *Registry) arrayFields(tenant, family string) (map[string]bool, error) {
+	const pages, inPage = 10, 100
+	t, err := s.Machine.Directory.Tenant(tenant)
+	if err != nil {
+		return nil, err
+	}
+	arrays, page := map[string]bool{}, history.Page{More: true}
+	for i := 0; i < pages && page.More; i++ {
+		if page, err = s.Machine.History.List(t.Ordinal, history.Filter{}, page.Next, inPage); err != nil {
+			return nil, &decision.Error{Kind: decision.KindInternal, Op: "engine.ExportModel", Msg: "the history cannot be read", Err: err}
+		}
+		for _, o := range page.Rows {
+			if o.Family != "" && o.Family != family {
+				continue
+			}
+			for _, f := range slices.Concat(o.Attributes, o.Context, o.OfferAttributes) {
+				if f.Kind == decision.Member {
+					arrays[f.Name] = true
+				}
+			}
+		}
+	}
+	return arrays, nil
 }
 
 // exportLightGBM returns the trees in the form they were given in.

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
@@ -180,14 +182,22 @@ func (s *Server) answerRanking(rq *request) error {
 
 // makeRepeatable gives all tries of a ranking with an idempotency key one decision id and the same random
 // draws, on every node. Nothing is looked up, so the key with another request is another decision, not a conflict.
+// What was decoded is compared: SDKs write one context in different JSON.
 func (rq *request) makeRepeatable() {
 	if rq.idempotencyKey == "" {
 		return
 	}
-	h := sha256.New()
-	_, _ = fmt.Fprintf(h, "%q %q %q ", rq.tenant(), rq.about, rq.idempotencyKey)
-	_, _ = h.Write(rq.body)
-	sum, req := [sha256.Size]byte(h.Sum(nil)), &rq.score.request
+	h, req := sha256.New(), &rq.score.request
+	b := fmt.Appendf(nil, "%q %q %q %q %q %q ", rq.tenant(), rq.about, rq.idempotencyKey, req.CustomerID, req.ChannelID, req.DecisionID)
+	b = jsontext.AppendRow(b, req.Row)
+	_, _ = h.Write(b)
+	for i := range req.Offers {
+		o := &req.Offers[i]
+		b = jsontext.AppendString(jsontext.AppendString(b[:0], o.ID), o.CategoryID)
+		b = jsontext.AppendRow(strconv.AppendFloat(b, o.Value, 'g', -1, 64), o.Attributes)
+		_, _ = h.Write(b)
+	}
+	sum := [sha256.Size]byte(h.Sum(nil))
 	req.Key, req.Rand = scoring.Key(sum[:]), rand.New(rand.NewChaCha8(sum))
 }
 

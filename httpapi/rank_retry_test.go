@@ -44,6 +44,12 @@ func TestARankingWithAnIdempotencyKeyIsOneDecision(t *testing.T) {
 	if rank("k", customer).DecisionID == rank("k", `"customerId":"other"`).DecisionID {
 		t.Error("two requests with one key are one decision")
 	}
+	if rank("k", customer+`,"customerAttributes":{"a":1,"b":"é"}`).DecisionID != rank("k", ` "customerAttributes": {"b": "\u00e9", "a": 1.0}, `+customer).DecisionID {
+		t.Error("one request in other JSON is another decision")
+	}
+	if rank("k", customer+`,"customerAttributes":{"a":1}`).DecisionID == rank("k", customer+`,"customerAttributes":{"a":2}`).DecisionID {
+		t.Error("two requests with other attributes are one decision")
+	}
 	if got := rank("k", `"decisionId":"mine"`).DecisionID; got != "mine" {
 		t.Errorf("got the id %q, want the client's own", got)
 	}

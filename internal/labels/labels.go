@@ -48,6 +48,9 @@ const levelReopened = 16
 // levelShown is the level of the log from which a decision has the time of its impression.
 const levelShown = 16
 
+// LevelRepeated is the level of the log from which a ranking that is repeated after its answer is not silent.
+const LevelRepeated = 19
+
 // maxKinds is how many kinds of outcomes a tenant's decisions can be marked with; further
 // ones are not remembered.
 const maxKinds = 64
@@ -271,6 +274,20 @@ func (m *Memory) AnsweredEarly(tenantNumber uint32, o *decision.Outcome) bool {
 	}
 	a, _ := t.find(o)
 	return a != nil && a.marks&early != 0
+}
+
+// BeforeRepetition returns the kinds of the outcomes that the decision of a provisional silence had
+// when its ranking was repeated. The node that ranked again may not know of them. The engine's own ids
+// are never repeated.
+func (m *Memory) BeforeRepetition(tenantNumber uint32, o *decision.Outcome, level uint8) []decision.OutcomeKind {
+	t := m.tenants[tenantNumber]
+	if _, unique := decision.ParseDecisionID(o.DecisionID); t == nil || unique || level < LevelRepeated {
+		return nil
+	}
+	if a, _ := t.find(o); a != nil && (a.marks&early != 0 || a.at < decision.Time(o.At)) {
+		return t.kindsOf(a.had)
+	}
+	return nil
 }
 
 // Remove takes an outcome that was undone off its decision, unless one of its kind came before it.

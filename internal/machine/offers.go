@@ -31,7 +31,7 @@ func (m *Machine) count(ctx *entryContext, t *tenantRuntime, o *decision.Outcome
 	if o.Original == nil || o.Original.ModelID == "" {
 		m.countForModel(ctx, t, o)
 	}
-	if o.Provisional && m.Labels.AnsweredEarly(t.Ordinal, o) {
+	if o.Provisional && (o.Answered() || m.Labels.AnsweredEarly(t.Ordinal, o)) {
 		return // it is silent only for models that give the answer no weight
 	}
 	m.Offers.Record(t.ID, o, impression, ctx.at, m.Catalogue.Settings().Level)

@@ -71,6 +71,7 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 		m.local.Pending.Show(t.Ordinal, t.ID, o)
 	}
 	if o.Provisional {
+		o.Earlier = m.Labels.BeforeRepetition(t.Ordinal, o, m.Catalogue.Settings().Level)
 		m.count(ctx, t, o, false)
 		return OutcomeResult{} // nothing happened that the history could have
 	}

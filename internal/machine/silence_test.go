@@ -47,7 +47,8 @@ func TestSilentFamilies(t *testing.T) {
 	}
 }
 
-// Clicks have no weight here. "!" marks an outcome that knows that the silence counted.
+// Clicks have no weight here. "!" marks an outcome that knows that the silence counted. "again" repeats
+// the ranking a minute later, at another node.
 func TestADecisionIsOneResponse(t *testing.T) {
 	const at = 1_770_000_000_000
 	for _, c := range []struct {
@@ -59,6 +60,11 @@ func TestADecisionIsOneResponse(t *testing.T) {
 		{labels.Level, "click silence convert!", 1, 1},
 		{labels.Level, "silence click! no_response!", 1, 1},
 		{labels.Level, "convert! silence", 1, 1},
+		{labels.LevelRepeated, "convert silence no_response!", 1, 1},
+		{labels.LevelRepeated, "click silence convert!", 1, 1},
+		{labels.LevelRepeated, "convert! silence", 1, 1},
+		{labels.LevelRepeated, "silence convert! again silence convert! no_response!", 1, 1},
+		{labels.LevelRepeated - 1, "silence convert! again silence", 2, 2},
 		{labels.Level - 1, "click silence convert!", 2, 2},
 		{labels.Level - 1, "silence click! no_response!", 1, 0},
 	} {
@@ -67,9 +73,14 @@ func TestADecisionIsOneResponse(t *testing.T) {
 		l.apply(encode(t, command.KindSetSettings, "", command.SetSettings{Settings: settings}), encode(t, command.KindCreateTenant, "", command.CreateTenant{ID: "t1", Name: "t1"}))
 		l.create("m", decision.ContextualBandit, "outcomeWeights", `{"click":0}`)
 		o := outcome("dismiss", "c", "o") // one more response, as counts do not go below 0
-		o.ModelID = "m"
+		o.ModelID, o.At = "m", at-1000
 		l.apply(recordCommand(o))
+		o.Joined = true
 		for _, step := range strings.Fields(c.log) {
+			if step == "again" {
+				o.At += 60_000
+				continue
+			}
 			kind, counted := strings.CutSuffix(step, "!")
 			o.DecisionID, o.Type, o.Provisional, o.Counted = "d", kind, kind == "silence", nil
 			if o.Provisional {

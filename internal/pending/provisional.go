@@ -166,18 +166,19 @@ func (p *pass) counts(sh *shard, v *view, at place, stage int) bool {
 	return float64(uint32(hash>>8))/(1<<32) < shares[stage] && sh.knows(v, v.chunk, int(at.at))
 }
 
-// inheritSilence notes in a repeated ranking that the silence of the one that it replaces counts. So it
-// does not count again, and an answer takes it back.
-func (v view) inheritSilence(old view) {
-	if old.flags&(flagLabeled|flagCounted) != flagCounted || old.family() != v.family() || old.customer() != v.customer() {
+// inherit notes in a repeated ranking what became of the one that it replaces. One that was answered
+// is not silent. A silence that counts does not count again, and an answer takes it back.
+func (v view) inherit(old view) {
+	if old.family() != v.family() || old.customer() != v.customer() {
 		return
 	}
+	_, from, _ := v.chunk.head(v.place)
+	v.chunk.data[from] |= old.flags & (flagLabeled | allComing)
 	was, is := old.ranking(), v.ranking()
-	if was.len() == 0 { // a damaged file
+	if old.flags&flagCounted == 0 || was.len() == 0 { // no offer: a damaged file
 		return
 	}
 	if rank := v.rankOf(is, old.offerID(was, was.counted())); rank >= 0 {
-		_, from, _ := v.chunk.head(v.place)
 		v.chunk.data[from] |= flagCounted
 		is.setCounted(rank)
 	}

@@ -182,6 +182,33 @@ func TestARepeatedRankingIsNotSilentTwice(t *testing.T) {
 	}
 }
 
+// A page that is drawn again after the click repeats its ranking.
+func TestARankingThatIsRepeatedAfterItsAnswerIsNotSilent(t *testing.T) {
+	s := New(Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20})
+	const start = decision.Time(1_700_000_000_000)
+	rng, all := rand.New(rand.NewPCG(1, 2)), func(string, string) bool { return true }
+	for _, id := range []string{"answered", "another customer"} {
+		d := newDecision(s, start, rng)
+		d.ID = id
+		s.Remember(d)
+		s.Label(d.Tenant, d.TenantID, id, start+1, true, func(string) bool { return true })
+		if id != "answered" {
+			d.CustomerID += "2"
+		}
+		s.Remember(d)
+	}
+	var silent []string
+	for due, ok := s.Due(start+30*24*3_600_000, all); ok; due, ok = s.Due(start+30*24*3_600_000, all) {
+		for _, m := range due.Silent {
+			silent = append(silent, m.ID)
+		}
+		s.Done(due)
+	}
+	if !slices.Equal(silent, []string{"another customer"}) {
+		t.Errorf("got the silence of %q, want that of the other customer alone", silent)
+	}
+}
+
 // An answer to another offer takes the silence back with the history of the offer that it counted for.
 func TestSeenHasTheHistoryOfTheCountedOffer(t *testing.T) {
 	s := New(Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20})

@@ -159,7 +159,7 @@ func (sh *shard) displace(hash uint64, by place) {
 	for at, ok := sh.index[hash]; ok; at, ok = sh.older[at] {
 		n++
 		if v := sh.view(at); v.family() == newest.family() || n == maxNamesakes {
-			newest.inheritSilence(v)
+			newest.inherit(v)
 			sh.unlink(hash, at)
 			break
 		}

@@ -99,6 +99,27 @@ func TestClusterWithDataIsNotStoppedByAnOldNode(t *testing.T) {
 	}
 }
 
+// The other founders come back after a recovery, and elect a leader. All have the same --peers.
+func TestFoundersOfTwoClustersAreReported(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, nil)
+	c.start(t, 0, 1, 2)
+	c.agree(t, propose(t, c.nodes[c.leader(t)], "a").Index)
+	for i := range 3 {
+		if c.nodes[i].Status().Claimed {
+			t.Errorf("node %d of one cluster is claimed", i)
+		}
+		c.stop(t, i)
+	}
+	_, err := Recover(c.cfgs[2].DataDir, false, []byte("first"), 0, testLog(t))
+	must(t, err)
+	var nodes []*Node
+	for _, cfg := range c.cfgs {
+		nodes = append(nodes, open(t, cfg, &counter{}))
+	}
+	eventually(t, "a call of the old founders", func() bool { return nodes[2].Status().Claimed })
+}
+
 // A member claims others with the id of its cluster. It learns the id even if its own request to
 // join got no answer.
 func TestEveryMemberLearnsTheClustersID(t *testing.T) {

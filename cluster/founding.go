@@ -164,11 +164,14 @@ func (n *Node) claim() *nodeport.Claim {
 	return n.net.Port.Claim()
 }
 
+// hasData says whether this node has applied a command: only commands give the log a time.
+func (n *Node) hasData() bool { return n.fsm.Time().At != 0 }
+
 // checkClaim keeps a cluster empty that lost disks have probably founded. A cluster with data is
-// never stopped; only commands give the log a time. The node must have caught up, or its state
+// never stopped. The node must have caught up, or its state
 // only seems empty.
 func (n *Node) checkClaim() error {
-	if n.fsm.Time().At != 0 {
+	if n.hasData() {
 		return nil
 	}
 	c := n.claim()

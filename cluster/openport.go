@@ -33,7 +33,7 @@ func (n *Node) openTransport() (raft.Transport, raft.ServerAddress, error) {
 	}
 	p := nodeport.Open(layer, nodeport.Config{
 		Advertise: n.cfg.advertised(), Self: &n.dir.Owner.Self, Certificates: n.certificates, JoinSecrets: n.cfg.JoinSecrets, Peers: n.cfg.Peers,
-		Check: n.checkData, OnRemoved: n.refusedAsRemoved, Serve: n.serve,
+		Check: n.checkData, OnRemoved: n.refusedAsRemoved, HasData: n.hasData, Serve: n.serve,
 	}, n.log)
 	n.net, n.links = nodeport.NewTransport(p, 2*n.cfg.times(false).heartbeat, raftlogger.New(n.log, false)), nodeport.NewLinks(p)
 	return n.net, n.net.LocalAddr(), nil

@@ -31,10 +31,10 @@ func (p *Port) Claim() *Claim {
 
 // noteClaim looks at the hello of a caller that has proven the join secret, if there is one.
 // A node without a cluster notes every caller: it may found another cluster a moment later.
-// Configured peers do not count. Founders ask them anyway, and a founding that is repeated
-// gives them different cluster ids for a moment.
+// Configured peers count only once this node has data. Founders ask them anyway, and a founding that
+// is repeated gives them different cluster ids for a moment.
 func (p *Port) noteClaim(h Hello, secured *tls.Conn) {
-	if h.to != p.self.ID || !h.Cluster.Known() || h.Cluster == p.self.Cluster() || p.places.isConfigured(h.From) ||
+	if h.to != p.self.ID || !h.Cluster.Known() || h.Cluster == p.self.Cluster() || p.places.isConfigured(h.From) && !p.hasData() ||
 		secured != nil && !namesNode(secured.ConnectionState(), h.From) {
 		return
 	}

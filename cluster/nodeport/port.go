@@ -59,6 +59,7 @@ type Port struct {
 	strange   zerolog.Logger                                         // a few lines a minute, however many connections cause them
 	check     func(id string, i members.Incarnation) members.Verdict // whether a node may be a member
 	onRemoved func(*RefusedError)                                    // called when a peer says that this node was removed
+	hasData   func() bool                                            // whether this node has applied a command
 	serve     func(c net.Conn, peer string)                          // the node protocol
 	muted     atomic.Bool                                            // no new connections to others
 	places    *places                                                // other addresses of nodes than those in the log
@@ -81,6 +82,7 @@ func newPort(layer Transport, advertise string, self *members.Self, source *cert
 		strange:   log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),
 		check:     func(string, members.Incarnation) members.Verdict { return members.Accepted },
 		onRemoved: func(*RefusedError) {},
+		hasData:   func() bool { return false },
 		serve:     func(c net.Conn, _ string) { c.Close() },
 		raft:      make(chan net.Conn),
 		stop:      make(chan struct{}),
@@ -101,6 +103,7 @@ type Config struct {
 
 	Check     func(id string, i members.Incarnation) members.Verdict // whether a node may be a member
 	OnRemoved func(*RefusedError)                                    // called when a peer says that this node was removed
+	HasData   func() bool                                            // whether this node has applied a command
 	Serve     func(c net.Conn, peer string)                          // the node protocol
 }
 
@@ -111,7 +114,7 @@ func Open(layer Transport, c Config, log zerolog.Logger) *Port {
 		p.secrets = append(p.secrets, []byte(secret))
 	}
 	p.places = newPlaces(c.Peers)
-	p.check, p.onRemoved, p.serve = c.Check, c.OnRemoved, c.Serve
+	p.check, p.onRemoved, p.hasData, p.serve = c.Check, c.OnRemoved, c.HasData, c.Serve
 	return p
 }
 

@@ -47,12 +47,13 @@ const (
 // ErrMuted is the error of everything that a muted node would send.
 var ErrMuted = errors.New("the calling node sends nothing while its own disk hangs or is full")
 
-// RaftTransport is Raft's network transport with six additions:
+// RaftTransport is Raft's network transport with seven additions:
 //
 //   - It dials nodes by id and not by address alone, and ends the connections to
 //     a node that does not answer: see streams.
 //   - It remembers the commit index of the first leader: so a restarted node knows how far it
 //     has to catch up. Raft only shows the index up to what has arrived.
+//   - It lets Raft commit only what a message confirms: see confirmed.
 //   - It refuses votes while the node has none.
 //   - It can be muted, so that a leader that cannot write is replaced.
 //   - It shortens Raft's back-off from a peer: see AppendEntries.
@@ -154,6 +155,7 @@ func (t *RaftTransport) forward() {
 			a, entries := rpc.Command.(*raft.AppendEntriesRequest)
 			if entries && a.LeaderCommitIndex > 0 {
 				t.committed.CompareAndSwap(0, a.LeaderCommitIndex)
+				a.LeaderCommitIndex = confirmed(a)
 			}
 			select {
 			case t.rpcs <- rpc:
@@ -167,6 +169,13 @@ func (t *RaftTransport) forward() {
 			return
 		}
 	}
+}
+
+// confirmed returns the commit index up to the last entry that a message proves to be the leader's
+// (Ongaro and Ousterhout 2014, figure 2). Raft 1.7.3 commits up to the end of its own log instead. A
+// former leader can have an entry there that was never committed, and would apply it.
+func confirmed(a *raft.AppendEntriesRequest) uint64 {
+	return min(a.LeaderCommitIndex, a.PrevLogEntry+uint64(len(a.Entries)))
 }
 
 // WithholdVote answers a request for a vote with no while this node has none, and says

@@ -149,12 +149,11 @@ func (s *Server) rank(rq *request) (err error) {
 	if err := rq.offerSetBody(); err != nil {
 		return err
 	}
-	if req := &rq.score.request; !req.Explain || len(req.Offers) <= fewExplained {
-		req.MaxExplained = keepBytes
-		if err := s.answerRanking(rq); !req.Explain || !errors.Is(err, scoring.ErrAnswerTooLarge) {
-			return err
-		}
-		req.MaxExplained = 0
+	switch req := &rq.score.request; {
+	case !req.Explain:
+		return s.answerRanking(rq)
+	case len(req.Offers) <= fewExplained:
+		return rq.inTurnIfLarge(s.answerRanking)
 	}
 	return rq.inTurn(s.turns, s.answerRanking)
 }

@@ -244,6 +244,7 @@ paths:
       summary: Change a model
       description: |
         Only the given fields change. An object such as `config` or `learningConfig` replaces the old one whole: members that it lacks get their defaults. `version` stays. A `modelState` that the model type cannot load is 400 and changes nothing.
+        A new `modelState`, or new rules of a scorecard, drop the `metrics` of the last training, so the rollback guard has nothing to compare: send your own with it. An upload is no version; export the model first if you may want the old state back.
         `key` and `modelType` cannot be changed. Like all unknown fields they are ignored, or 400 with `?strict=true`.
         A champion that moves to another `family` stays one, and is refused (409) where there is one; moved by an `editor` it is a challenger there.
       parameters:

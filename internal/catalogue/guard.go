@@ -102,8 +102,7 @@ const levelInSample = 19
 
 // asBar returns a champion without figures that are too good by construction.
 func (m *ModelRecord) asBar(level uint8) *ModelRecord {
-	var metrics struct{ Evaluation string }
-	if m == nil || level < levelInSample || json.Unmarshal(m.Metrics, &metrics) != nil || metrics.Evaluation != "in_sample" {
+	if m == nil || level < levelInSample || m.evaluation() != "in_sample" {
 		return m
 	}
 	bar := *m

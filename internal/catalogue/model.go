@@ -288,7 +288,7 @@ func (c *Catalogue) UpdateModel(tenantID, id string, f *ModelFields, by string, 
 		m.Revision++
 	}
 	if c.settings.Level >= levelReplaced && f.replaces(&old.Model) {
-		m.Replaced = at
+		m.replace(f, at, c.settings.Level)
 	}
 	t.storeSharedLearning(id, c.settings.Level)
 	t.models[id] = m

@@ -49,3 +49,28 @@ func TestAReplacementIsStoredFromItsLevel(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUploadDropsTheMetricsOfATraining(t *testing.T) {
+	const trained, own = `{"auc":0.7,"evaluation":"holdout"}`, `{"auc":0.6}`
+	for _, tc := range []struct {
+		level           uint8
+		had, sent, want string
+	}{
+		{levelStaleMetrics, trained, "", "{}"}, {levelStaleMetrics, trained, own, own}, {levelStaleMetrics, own, "", own}, {levelStaleMetrics - 1, trained, "", trained},
+	} {
+		c := New()
+		c.SetSettings(Settings{Level: tc.level})
+		newTenant(t, c, "t")
+		newModel(t, c, "t", "m")
+		if _, err := c.InstallTraining("t", "m", c.AllModels()[0].Revision, json.RawMessage(tc.had), 100, 4); err != nil {
+			t.Fatal(err)
+		}
+		f := ModelFields{ModelState: emptyObject}
+		if tc.sent != "" {
+			f.Metrics = json.RawMessage(tc.sent)
+		}
+		if m, err := c.UpdateModel("t", "m", &f, "me", false, 5); err != nil || string(m.Metrics) != tc.want || m.Untrained() != (tc.want == "{}") {
+			t.Errorf("%+v: got %+v, %v", tc, m, err)
+		}
+	}
+}

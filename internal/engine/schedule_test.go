@@ -166,6 +166,39 @@ func TestAScheduleLeavesABetterImportedState(t *testing.T) {
 	}
 }
 
+// A state's own choices do not show how customers answer the other offers, whatever the AUC on them.
+func TestATrainingOnTheChoicesOfAnImportedStateWarns(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	const state = `{"bias":0,"weights":{"x":1}}`
+	warns := func(id string) bool {
+		n.train(id)
+		return strings.Contains(string(n.get(id).Metrics), "without exploring")
+	}
+	decided := func(by string, rows int) {
+		all := mixed(rows)
+		for i := range all {
+			all[i].ModelID = by
+		}
+		n.record(all...)
+	}
+	m := n.model("m", decision.LogisticRegression, "family", `"f"`, "modelState", state)
+	decided(m.ID, 1000)
+	if !warns(m.ID) || warns(m.ID) {
+		t.Error("want a warning of the first training, and none of the second")
+	}
+	if _, _, err := n.Registry.RestoreVersion(n.ctx, n.w(), m.ID, 1); err != nil || !warns(m.ID) {
+		t.Errorf("RestoreVersion() = %v; want a warning again after the imported state is back", err)
+	}
+	if warns(n.model("card", decision.Scorecard, "family", `"f"`, "config", `{"rules":[{"field":"x","operator":"gt","value":1,"points":10}]}`).ID) {
+		t.Error("a warning of a scorecard, whose training only measures it")
+	}
+	decided(n.model("bandit", decision.ContextualBandit, "family", `"f"`).ID, 400)
+	if warns(n.model("other", decision.LogisticRegression, "family", `"f"`, "modelState", state).ID) {
+		t.Error("a warning, though many rows are of a model that explores")
+	}
+}
+
 // Figures that were measured on the training's own rows are too good. They keep no other model out.
 func TestTheGuardIgnoresAChampionsInSampleFigures(t *testing.T) {
 	t.Parallel()

@@ -7,6 +7,10 @@ import (
 	"github.com/praetor-engine/praetor/internal/daycheck"
 )
 
+// withoutSign makes the test of missing days as strict as one of so many, where the answers as a whole
+// are split as planned. A share that was too low at first and too high later leaves no sign in the whole.
+const withoutSign = 1000
+
 // CheckDays withholds each verdict that the days put in doubt, and says why. The days come newest first.
 // Cost: O(days²) for each variant with a verdict.
 func (r *Results) CheckDays(days []api.TrialDay) {
@@ -33,8 +37,10 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 		if found && d.Behind {
 			reason = api.DaysBehind
 		}
-		if both := r.buckets[leader] + r.buckets[other]; !found && r.Answers.PValue < alpha {
-			reason = api.DaysMissing
+		if both := r.buckets[leader] + r.buckets[other]; !found {
+			if reason = api.DaysMissing; r.Answers.PValue >= alpha {
+				pair.Rivals = withoutSign
+			}
 			d, found = pair.Missing(r.buckets[other]/both, r.dispersion)
 		}
 		if !found {

@@ -169,6 +169,8 @@ func TestMissingDaysAgainstTheTruth(t *testing.T) {
 	const days = 14
 	all, sale := steady(1), steady(0.08).times(2.5, 7, 11)
 	learns := course(func(day int) float64 { return min(0.06+0.02*float64(day), 0.25) })
+	rises := course(func(day int) float64 { return 0.08 + 0.06*float64(day)/(days-1) })
+	ramp := course(func(day int) float64 { return 0.1 + 0.8*float64(day)/(days-1) }) // as in an experiment of an earlier system
 	type truth struct{ yes, no, arrive course } // without no, everybody answers
 	for _, c := range []struct {
 		name                 string
@@ -183,6 +185,7 @@ func TestMissingDaysAgainstTheTruth(t *testing.T) {
 		{"the same, with a tenth of the traffic", truth{sale, nil, all}, truth{sale, nil, all.times(0, 7, 11)}, 3000, 10_00, false},
 		{"equal, half of the sale is lost", truth{sale, nil, all.times(0.5, 7, 11)}, truth{sale, nil, all}, 4000, 50_00, false},
 		{"equal, two sales are lost", truth{sale.times(2.5, 1, 3), nil, all.times(0, 7, 11).times(0, 1, 3)}, truth{sale.times(2.5, 1, 3), nil, all}, 2000, 50_00, false},
+		{"equal, the share rises with the rate", truth{rises, nil, func(day int) float64 { return 1 - ramp(day) }}, truth{rises, nil, ramp}, 3000, 50_00, false},
 		{"better, the champion's sale is lost", truth{sale, nil, all.times(0, 7, 11)}, truth{sale.times(1.5, 0, days), nil, all}, 1000, 50_00, true},
 		{"better, its own first days are lost", truth{steady(0.08), nil, all}, truth{steady(0.16), nil, all.times(0, 0, 3)}, 1000, 50_00, true},
 		{"better, half of the champion's are always lost", truth{sale, nil, steady(0.5)}, truth{sale.times(1.5, 0, days), nil, all}, 1000, 50_00, true},

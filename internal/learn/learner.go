@@ -256,7 +256,8 @@ type Example struct {
 	CategoryID string
 	ChannelID  string
 	ImportID   string
-	At         int64 // Unix milliseconds
+	ModelID    string // that made the decision; empty: not known
+	At         int64  // Unix milliseconds
 	Positive   bool
 	Weight     float64 // > 0
 	Tenth      Tenth   // of the customer; 0: the id of the row decides whether it is held out

@@ -177,7 +177,7 @@ func (s *Spec) Example(modelID string, o *decision.Outcome, ex *Example, scratch
 	}
 	*ex = Example{
 		ID: o.ID, Row: row, Offer: offer, CustomerID: o.CustomerID, OfferID: o.OfferID, CategoryID: o.CategoryID,
-		ChannelID: o.ChannelID, ImportID: o.ImportID, At: o.At, Positive: positive, Weight: weight,
+		ChannelID: o.ChannelID, ImportID: o.ImportID, ModelID: o.ModelID, At: o.At, Positive: positive, Weight: weight,
 	}
 	return true
 }

@@ -3,14 +3,16 @@ package training
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/jobs"
 	"github.com/praetor-engine/praetor/internal/learn"
 )
 
 // A training starts from nothing. A state that was imported may come from far more rows than
-// the history has, so a model's first training is compared with it.
+// the history has, so the training that replaces it is compared with it.
 
 // clearLoss is the loss of AUC from which a training is worse than the imported state.
 const clearLoss = 0.02
@@ -18,13 +20,53 @@ const clearLoss = 0.02
 // mostCompared bounds the rows on which the imported state is measured.
 const mostCompared = 100_000
 
-// checkImported warns if a training is worse than the imported state, or has too few rows to know.
+// mostChosen is the share of a training's rows that may be choices of models that do not explore.
+const mostChosen = 0.9
+
+// choices counts the rows whose offer a model chose that does not explore. They do not show how a
+// customer answers another offer, so an AUC on them does not show how well a new state chooses.
+type choices struct {
+	greedy       map[string]bool // by model
+	rows, chosen int
+	first        string // the offer of the first chosen row
+	several      bool   // offers were chosen
+}
+
+func (c *choices) count(ex *learn.Example) {
+	if c.rows++; !c.greedy[ex.ModelID] {
+		return
+	}
+	if c.chosen++; c.chosen == 1 {
+		c.first = strings.Clone(ex.OfferID)
+	}
+	c.several = c.several || ex.OfferID != c.first
+}
+
+// greedyModels returns a tenant's models that always put their best offer first.
+func (s *Training) greedyModels(tenant string) map[string]bool {
+	greedy := map[string]bool{}
+	for id, mr := range s.Machine.Directory.Models().All() {
+		if mr.TenantID != tenant {
+			continue
+		}
+		switch mr.Actor.Published().View.(type) {
+		case learn.RankView, learn.ArmView:
+		default:
+			greedy[id] = true
+		}
+	}
+	return greedy
+}
+
+// checkImported warns if a training is worse than the imported state, or if its rows cannot show that.
 // If no client asked for the training, that is an error, and the state stays.
-func checkImported(ctx context.Context, imported learn.View, src learn.Source, m *learn.Metrics, trigger string) error {
+func (s *Training) checkImported(ctx context.Context, imported learn.View, src *core.Source, m *learn.Metrics, trigger string) error {
 	var scored []learn.Scored
 	var res learn.Result
 	heldOut, varies := m.Evaluation == learn.EvaluationHoldout, false
+	c := choices{greedy: s.greedyModels(src.TenantID)}
 	if err := src.Scan(ctx, func(ex *learn.Example) error {
+		c.count(ex)
 		if (!heldOut || ex.HeldOut()) && len(scored) < mostCompared {
 			imported.Score(&learn.Request{Row: ex.Row, CustomerID: ex.CustomerID, OfferID: ex.OfferID}, &res)
 			scored = append(scored, learn.Scored{Score: res.Score, Positive: ex.Positive})
@@ -35,7 +77,9 @@ func checkImported(ctx context.Context, imported learn.View, src learn.Source, m
 		return err
 	}
 	why := "there are too few rows to measure the new state"
-	if heldOut {
+	if c.several && float64(c.chosen) > mostChosen*float64(c.rows) {
+		why = fmt.Sprintf("%d of the %d rows have the offer that a model chose without exploring, so they do not show how customers answer the others", c.chosen, c.rows)
+	} else if heldOut {
 		auc := learn.AUC(scored)
 		if auc < m.AUC+clearLoss {
 			return nil
@@ -43,9 +87,9 @@ func checkImported(ctx context.Context, imported learn.View, src learn.Source, m
 		why = fmt.Sprintf("the imported state has an AUC of %.3f on the held-out rows, and the new one %.3f", auc, m.AUC)
 	}
 	if trigger != jobs.TriggerRequest {
-		return decision.Errorf(decision.KindUnprocessable, "the imported state stays: %s; import its history or wait for more outcomes, or train the model by hand", why)
+		return decision.Errorf(decision.KindUnprocessable, "the imported state stays: %s; import the history that it was fitted on, or train the model by hand", why)
 	}
 	m.Warnings = append(m.Warnings, "this training replaced an imported state and may be worse: "+why+
-		"; unless that state was fitted on these rows, restore its version or train on more rows")
+		"; unless that state was fitted on these rows, restore its version, or import its history and train again")
 	return nil
 }

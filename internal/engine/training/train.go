@@ -157,8 +157,8 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if s.Level() < command.LevelEvidence {
 		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.EvidenceOf(&rec.Model, &spec).Blends())...)
 	}
-	if t, ok := types.Of(spec.Type); ok && rec.LastTrainedAt == 0 && before != nil && !t.Learns(&spec) {
-		if err := checkImported(ctx, before, src, &trained.Metrics, trigger); err != nil {
+	if t, ok := types.Of(spec.Type); ok && rec.Untrained() && before != nil && !t.Stateless && !t.Learns(&spec) {
+		if err := s.checkImported(ctx, before, src, &trained.Metrics, trigger); err != nil {
 			return err
 		}
 	}

@@ -45,7 +45,7 @@ func warnings(spec *learn.Spec, m *learn.Metrics) []string {
 	if rare := RareSuccesses(spec, rate); rare != "" {
 		return []string{rare + " and train again"}
 	}
-	if m.Evaluation == learn.EvaluationInSample && m.AUC > 0.5 {
+	if m.Evaluation == learn.EvaluationInSample && m.AUC > 0.5 && spec.Type != decision.Scorecard { // a scorecard is not fitted
 		return []string{"there are too few rows to hold some out, so these figures are of the training's own rows and too good; train on more rows before you promote the model"}
 	}
 	constant := -rate*math.Log(rate) - (1-rate)*math.Log1p(-rate) // the log-loss of the rate as every score

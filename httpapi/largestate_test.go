@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/praetor-engine/praetor/internal/engine/core"
 )
 
 func TestAnExportStopsAtItsBound(t *testing.T) {
@@ -78,6 +81,46 @@ func TestLargeStatesTakeTurns(t *testing.T) {
 		if got := <-status; got >= 300 {
 			t.Errorf("in its turn: got %d, want success", got)
 		}
+	}
+}
+
+// A small change can make the log load a large model. So a tenant has only one in the log at a time.
+func TestChangesOfModelsTakeTurns(t *testing.T) {
+	const model = "/api/v1/algorithm-models/m"
+	a := startAPI(t)
+	a.create(`{"key":"m","name":"m","modelType":"logistic_regression"}`)
+	a.must(200, post, model+"/reset-learning", a.editor, "{}")
+	changes := []struct{ method, path, body string }{
+		{put, model, `{"status":"active","config":{"epochs":3}}`}, {post, model + "/restore", `{"version":1}`}, {post, model + "/reset-learning", "{}"},
+	}
+	tenant := senderOf(&core.Principal{TenantID: "acme"}).tenant
+	turn := a.rebuildTurns.count(tenant, 1)
+	turn <- struct{}{}
+	status := make(chan int, len(changes))
+	for _, c := range changes {
+		go func() { status <- a.testServer.do(c.method, c.path, a.admin, c.body).status }()
+	}
+	waitFor(t, func() bool {
+		a.rebuildTurns.mu.Lock()
+		defer a.rebuildTurns.mu.Unlock()
+		return a.rebuildTurns.tenants[tenant].requests+len(status) == 1+len(changes)
+	})
+	a.must(200, put, model, a.editor, `{"status":"paused"}`)
+	if len(status) > 0 {
+		t.Errorf("%d requests were answered without a turn", len(status))
+	}
+	<-turn
+	for range changes {
+		if got := <-status; got >= 300 {
+			t.Errorf("in its turn: got %d, want success", got)
+		}
+	}
+
+	const rest = 50 * time.Millisecond
+	begin := time.Now()
+	a.rebuildTurns.rest(tenant, rest)
+	if a.must(200, put, model, a.editor, `{"name":"later"}`); time.Since(begin) < rest {
+		t.Error("a change did not wait for the end of the rest")
 	}
 }
 

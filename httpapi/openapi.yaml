@@ -4654,7 +4654,7 @@ components:
         `train_timeout`, a training ran for longer than the node permits, and was stopped;
         `body_memory` and `answer_memory`, the memory for large requests or for large answers is in use;
         `reads_busy`, a read waited 30 seconds for its turn;
-        `states_busy`, a request that sends or reads the state of a model did so.
+        `states_busy`, a request that changes a model, or reads its state, did so.
       headers:
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
       content:

@@ -43,6 +43,9 @@ type route struct {
 	// hasState says whether a request may bring or ask for a large state of a model. It then waits for
 	// one of the few turns for states, and for no other. nil: never.
 	hasState func(*request) bool
+	// rebuilds says whether a request may take long although it is small: it loads or copies a model's state
+	// in the log, which all writes wait for, or reads the history. A tenant has one at a time. nil: never.
+	rebuilds func(*request) bool
 
 	v2           bool // has the envelope of the second version
 	ofrep        bool // has that of the OpenFeature Remote Evaluation Protocol

@@ -87,6 +87,8 @@ func (rq *request) run(ctx *fasthttp.RequestCtx) (panicked bool, err error) {
 	switch rt := rq.route; {
 	case rt.hasState != nil && rt.hasState(rq):
 		err = rq.inTurn(rq.server.stateTurns, (*request).handle)
+	case rt.rebuilds != nil && rt.rebuilds(rq):
+		err = rq.inTurn(rq.server.rebuildTurns, (*request).rebuild)
 	case rt.takesTurns():
 		err = rq.inTurn(rq.server.turns, (*request).handle)
 	default:

@@ -57,6 +57,7 @@ type Server struct {
 	bodies       *bodyBudget
 	answers      *bodyBudget
 	stateTurns   *turns
+	rebuildTurns *turns
 	turns        *turns
 	tls          *tls.Config         // nil: none
 	certificates *certificate.Source // nil: none
@@ -161,7 +162,7 @@ func newServer(cfg Config, g gate, log zerolog.Logger, reg *prometheus.Registry)
 	}
 	s := &Server{
 		cfg: cfg, log: log, gatherer: reg, metrics: m, load: newLoad(m.seconds), bodies: bodies, now: time.Now,
-		answers: answers, turns: newReadTurns(cfg.BodyMemory), stateTurns: newStateTurns(cfg.BodyMemory),
+		answers: answers, turns: newReadTurns(cfg.BodyMemory), stateTurns: newStateTurns(cfg.BodyMemory), rebuildTurns: newRebuildTurns(),
 		limiters: make(map[Class]*limiter), drained: make(chan struct{}),
 		streams: newEventStreams(cfg.MaxEventStreams), recheck: time.Second,
 		strangers: log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),

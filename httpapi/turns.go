@@ -2,7 +2,10 @@ package httpapi
 
 import (
 	"context"
+	"encoding/json"
+	"math"
 	"sync"
+	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 )
@@ -28,8 +31,9 @@ type turns struct {
 }
 
 type tenantQueue struct {
-	working  chan struct{}
-	requests int // that work or wait
+	working   chan struct{}
+	requests  int       // that work or wait, and rests
+	restUntil time.Time // no request works before
 }
 
 func newTurns(node int64, perTenant int, reason, others string) *turns {
@@ -50,6 +54,11 @@ func newStateTurns(memory int64) *turns {
 	return newTurns(max(1, memory/stateTurnMemory), 1, rejectStates, "others that send or read the state of a model")
 }
 
+// newRebuildTurns returns turns for which no tenant waits for another.
+func newRebuildTurns() *turns {
+	return newTurns(math.MaxInt32, 1, rejectStates, "other changes of this tenant's models")
+}
+
 // count adds n to the requests of a tenant and returns its turns.
 func (t *turns) count(tenant uint64, n int) chan struct{} {
 	t.mu.Lock()
@@ -63,6 +72,51 @@ func (t *turns) count(tenant uint64, n int) chan struct{} {
 		delete(t.tenants, tenant)
 	}
 	return q.working
+}
+
+// rest lets no request of a tenant work for a time.
+func (t *turns) rest(tenant uint64, d time.Duration) {
+	t.count(tenant, 1)
+	time.AfterFunc(d, func() { t.count(tenant, -1) })
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if q := t.tenants[tenant]; q != nil {
+		q.restUntil = time.Now().Add(d)
+	}
+}
+
+// restLeft returns how long a tenant with a request in its turns still rests.
+func (t *turns) restLeft(tenant uint64) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return time.Until(t.tenants[tenant].restUntil)
+}
+
+// After a slow change, a tenant with large models rests restFactor times as long as the change took.
+// So other tenants have the log most of the time.
+const (
+	slowChange  = 100 * time.Millisecond
+	largeTenant = 8 << 20 // bytes
+	restFactor  = 4
+	longestRest = 10 * time.Second
+)
+
+// rebuild handles a request of route.rebuilds in its turn.
+func (rq *request) rebuild() error {
+	s, tenant := rq.server, rq.receiver().tenant
+	if left := s.rebuildTurns.restLeft(tenant); left > 0 {
+		select {
+		case <-time.After(left):
+		case <-s.base.Done():
+			return s.rebuildTurns.busy
+		}
+	}
+	bytes, begin := s.engine.Memory.Of(rq.owner()), time.Now()
+	err := rq.handle()
+	if took := time.Since(begin); took > slowChange && max(bytes, s.engine.Memory.Of(rq.owner())) > largeTenant {
+		s.rebuildTurns.rest(tenant, min(restFactor*took, longestRest))
+	}
+	return err
 }
 
 // inTurn calls handle when it is the request's turn.
@@ -93,7 +147,13 @@ func (rt *route) takesTurns() bool {
 	return rt.method == get && rt.access != public && rt.access != operator && rt.class != ClassScore && !rt.waits
 }
 
-// The values of route.hasState. A small body takes no turn, so a model can always be paused.
+// The values of route.hasState and route.rebuilds. A change of the status takes no turn, so a model can always be paused.
 func largeBody(rq *request) bool     { return len(rq.body) > firstRead }
 func includesState(rq *request) bool { return rq.query.Has("include") }
 func always(*request) bool           { return true }
+func recallsMuch(rq *request) bool   { return rq.server.engine.Registry.RecallsMuch(rq.tenant()) }
+
+func moreThanStatus(rq *request) bool {
+	var fields map[string]json.RawMessage
+	return json.Unmarshal(rq.body, &fields) != nil || len(fields) != 1 || fields["status"] == nil
+}

@@ -92,6 +92,9 @@ func (c *modelsPromote) Run(ctx limited, env *environment, engine *client.Client
 	fmt.Fprintf(env.out, "%s of the family %s was %s and is %s\n", m.Key, m.Family, s.PreviousStatus, s.NewStatus)
 	if s.DemotedChampionID != "" {
 		fmt.Fprintf(env.out, "%s was champion and is challenger\n", s.DemotedChampionID)
+		if _, given := c.Metric["auc"]; !given && !c.BypassGuard && !heldOutAUC(m) {
+			fmt.Fprintf(env.out, "note: %s has no AUC of held-out rows, so the rollback guard does not know whether it is worse\n", m.Key)
+		}
 	}
 	for _, b := range s.Breaches {
 		fmt.Fprintf(env.out, "the rollback guard was bypassed: %s is %v, over %v\n", b.Signal, b.Value, b.Threshold)
@@ -100,6 +103,13 @@ func (c *modelsPromote) Run(ctx limited, env *environment, engine *client.Client
 		hintAtOtherFamily(ctx, env.out, engine, m)
 	}
 	return nil
+}
+
+// heldOutAUC reports whether a model has an AUC that is not of its training's own rows.
+func heldOutAUC(m *api.Model) bool {
+	metrics := api.MetricsOf(m.Metrics)
+	_, known := metrics.Number("auc")
+	return known && metrics["evaluation"] != "in_sample"
 }
 
 // hintAtOtherFamily is for a new champion that an experiment compared in another family, which the application asks.

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// maxHeld bounds the memory of a Timeline, about 60 MB.
+	// maxHeld bounds the outcomes in a Timeline: about 60 MB, and their attributes.
 	maxHeld = 1 << 17
 
 	// Outcomes without a timestamp get the time of their request. Requests with minBulk outcomes
@@ -26,8 +26,8 @@ const (
 
 // Timeline passes labelled outcomes on in the order of their decisions, for learners to which the
 // newest count most. The log has another order: silence comes a window late, and a table comes as it
-// was sorted. The newest maxHeld outcomes always come last and in order. An older one that is more
-// than maxHeld places late in the log is passed on late.
+// was sorted. The newest maxHeld outcomes, or as many as fit the Memory, always come last and in order.
+// An older one that is more places late in the log is passed on late.
 type Timeline struct {
 	Spec *Spec
 	// Window returns the reward window of an outcome's decision.
@@ -37,8 +37,12 @@ type Timeline struct {
 	// random order, the same each time, where their times do not give the order: among the decisions
 	// of one second or date, within a table without timestamps, and up to the last batch of successes.
 	Mix bool
+	// Memory bounds the bytes of the attributes that are held; 0: no bound.
+	Memory int
 
 	held            held
+	isHeap          bool // held has been full
+	bytes           int  // of the attributes in held
 	rows, positives int
 	request         []heldOutcome // the latest outcomes with one time, while they are fewer than minBulk
 	table           table
@@ -108,17 +112,30 @@ func (t *Timeline) endRequest() error {
 
 // hold adds an outcome to those that are held, and passes on the oldest if they are too many.
 func (t *Timeline) hold(h heldOutcome) error {
-	if len(t.held) < maxHeld {
-		if t.held = append(t.held, h); len(t.held) == maxHeld {
+	t.held, t.bytes = append(t.held, h), t.bytes+h.bytes()
+	if t.isHeap {
+		heap.Fix(&t.held, len(t.held)-1)
+	}
+	for len(t.held) > maxHeld || t.Memory > 0 && t.bytes > t.Memory {
+		if !t.isHeap {
 			heap.Init(&t.held)
+			t.isHeap = true
 		}
-		return nil
+		oldest := heap.Pop(&t.held).(heldOutcome)
+		t.bytes -= oldest.bytes()
+		if err := t.Next(oldest.Outcome); err != nil {
+			return err
+		}
 	}
-	if t.held[0].compare(h) < 0 {
-		h, t.held[0] = t.held[0], h
-		heap.Fix(&t.held, 0)
+	return nil
+}
+
+// Ordered returns how many outcomes fitted the Memory if that was too small, else 0.
+func (t *Timeline) Ordered() int {
+	if t.isHeap && len(t.held) < maxHeld {
+		return max(len(t.held), 1)
 	}
-	return t.Next(h.Outcome)
+	return 0
 }
 
 // Flush passes on what is held. It returns how many outcomes it mixed because of a batch.
@@ -186,6 +203,21 @@ type heldOutcome struct {
 	*decision.Outcome
 }
 
+// bytes is about the memory of the outcome's attributes.
+func (a heldOutcome) bytes() (n int) {
+	const field = 56
+	rows := [4]decision.Row{a.Attributes, a.Context, a.OfferAttributes}
+	if a.Counted != nil {
+		rows[3] = a.Counted.OfferAttributes
+	}
+	for _, row := range rows {
+		for i := range row {
+			n += field + len(row[i].Name) + len(row[i].Text)
+		}
+	}
+	return n
+}
+
 // mixedAt returns the outcome at a random place among those of a time.
 func (a heldOutcome) mixedAt(at int64) heldOutcome {
 	a.at, a.lot = at, lotOf(a.Outcome)
@@ -202,7 +234,7 @@ func (a heldOutcome) compare(b heldOutcome) int {
 	return a.ID.Compare(b.ID)
 }
 
-// held is a heap once it is full. Its length does not change then.
+// held is a heap once it has been full.
 type held []heldOutcome
 
 func (h held) Len() int           { return len(h) }
@@ -212,6 +244,7 @@ func (h *held) Push(x any)        { *h = append(*h, x.(heldOutcome)) }
 func (h *held) Pop() any {
 	last := len(*h) - 1
 	x := (*h)[last]
+	(*h)[last] = heldOutcome{}
 	*h = (*h)[:last]
 	return x
 }

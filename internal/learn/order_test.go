@@ -2,6 +2,8 @@ package learn
 
 import (
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -30,6 +32,28 @@ func passTimeline(t *testing.T, mix bool, n int, row func(i int) (at int64, posi
 		t.Fatalf("got %d outcomes and %v, want %d", len(order), err, n)
 	}
 	return order, mixed
+}
+
+func TestWideOutcomesFitTheMemory(t *testing.T) {
+	const rows = 1000
+	var order []int64
+	line := Timeline{Spec: &Spec{}, Memory: 100_000, Window: func(*decision.Outcome) decision.Time { return minute }}
+	line.Next = func(o *decision.Outcome) error {
+		order = append(order, o.At)
+		return nil
+	}
+	wide := decision.Row{{Name: "x", Kind: decision.Text, Text: strings.Repeat("x", 1000)}}
+	for i := range rows { // each ten in reverse
+		if err := line.Add(&decision.Outcome{At: int64(i/10*10 + 9 - i%10), Class: decision.Negative, Attributes: wide}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if held := rows - len(order); held < 50 || held > 100 || line.Ordered() != held {
+		t.Errorf("%d outcomes of 1 KB are held in 100 KB, and %d are reported", held, line.Ordered())
+	}
+	if _, err := line.Flush(); err != nil || len(order) != rows || !slices.IsSorted(order) {
+		t.Errorf("got %d outcomes and %v, want %d in order", len(order), err, rows)
+	}
 }
 
 func TestTheNewestOutcomesComeLast(t *testing.T) {

@@ -79,6 +79,9 @@ func (q *Quota) reserve(tenant string, bytes int64) {
 	}
 }
 
+// Of returns the bytes that a tenant has with its sandboxes.
+func (q *Quota) Of(tenant string) int64 { return q.machine.Shares.Account(tenant).Bytes() }
+
 // taken returns the bytes that all tenants have of the room.
 func (q *Quota) taken() int64 { return q.machine.Shares.Charged() + q.unmeasured.Load() }
 

@@ -34,12 +34,15 @@ type Source struct {
 	ByCustomer bool
 	// AnyOrder saves the work of ordering the examples by time.
 	AnyOrder bool
+	// Memory bounds the bytes of the examples that wait for their order; 0: no bound.
+	Memory int
 
 	open *open
 
 	unjoined, ignoredSilence atomic.Int64
 	answers                  atomic.Int64 // labels of remembered decisions
 	mixed                    atomic.Int64 // rows up to the last batch of successes
+	ordered                  atomic.Int64 // see learn.Timeline.Ordered
 	pasts                    atomic.Pointer[learn.Pasts]
 	rejoined                 atomic.Pointer[map[decision.InteractionID]bool]
 	ties                     atomic.Pointer[learn.Ties]
@@ -63,6 +66,10 @@ func (s *Source) Describe(m *learn.Metrics) {
 	if n := s.mixed.Load(); n > 0 {
 		m.Warnings = append(m.Warnings, fmt.Sprintf("the history has more successes in a row than chance explains, as after a file of clicks: %d rows up to there were learned in a random order, "+
 			"so the model does not follow drift within them; send such outcomes with their decisionId, or with the timestamp of the offer", n))
+	}
+	if n := s.ordered.Load(); n > 0 {
+		m.Warnings = append(m.Warnings, fmt.Sprintf("this node had memory to put only %d rows at a time in the order of their decisions; "+
+			"a larger table that is sorted by its outcomes, or silence that comes more rows late, misleads the model; raise --max-memory", n))
 	}
 	if s.open != nil && s.open.warning != "" {
 		m.Warnings = append(m.Warnings, s.open.warning)
@@ -163,12 +170,13 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) (err er
 	if t, ok := types.Of(s.Spec.Type); s.At == 0 || s.AnyOrder || !ok || !t.Learns(s.Spec) {
 		return s.Spec.JoinImpressions(scan, impression, &dropped, example)
 	}
-	timeline := learn.Timeline{Spec: s.Spec, Window: window, Next: example, Mix: s.Spec.Type == decision.ContextualBandit}
+	timeline := learn.Timeline{Spec: s.Spec, Window: window, Next: example, Mix: s.Spec.Type == decision.ContextualBandit, Memory: s.Memory}
 	if err := s.Spec.JoinImpressions(scan, impression, &dropped, timeline.Add); err != nil {
 		return err
 	}
 	mixed, err := timeline.Flush()
 	s.mixed.Store(int64(mixed))
+	s.ordered.Store(int64(timeline.Ordered()))
 	return err
 }
 

@@ -16,6 +16,13 @@ import (
 // about: the last ones.
 const maxRecalled = 1_000_000
 
+// RecallsMuch reports whether a new model of a tenant takes long to read the recorded outcomes.
+func (s *Registry) RecallsMuch(tenant string) bool {
+	const much = 10_000
+	t, err := s.Machine.Directory.Tenant(tenant)
+	return err == nil && s.Machine.History.Count(t.Ordinal) > much
+}
+
 // recall gives a new model the evidence that the recorded outcomes are, so that its
 // ladder and its resets know the offers from the start. It reads the history here and
 // not while the command is applied, which all writes would wait for. It raises the header's
@@ -40,7 +47,7 @@ func (s *Registry) recall(ctx context.Context, h *command.Header, c *command.Cre
 		return nil
 	}
 	through := s.Machine.History.Applied()
-	src := &core.Source{Machine: s.Machine, TenantID: tenant, Ordinal: t.Ordinal, ModelID: c.ID, Spec: &spec, Through: through, Absent: s.Absent()}
+	src := &core.Source{Machine: s.Machine, TenantID: tenant, Ordinal: t.Ordinal, ModelID: c.ID, Spec: &spec, Through: through, Absent: s.Absent(), AnyOrder: true}
 	if recorded > maxRecalled {
 		src.After = through - uint64(float64(through)*maxRecalled/float64(recorded))
 	}

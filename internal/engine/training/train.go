@@ -126,6 +126,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	}
 	through := s.Machine.History.Applied()
 	src := &core.Source{Machine: s.Machine, TenantID: mr.TenantID, Ordinal: mr.Ordinal, ModelID: mr.ID, Spec: &spec, Through: through, At: decision.TimeOf(s.Clock()), Absent: s.Absent()}
+	src.Memory = int(s.Memory.Limit / memoryPart)
 	var data learn.Source = src
 	if on != nil {
 		from, err := s.lakes.Outcomes(ctx, mr.TenantID, *on)
@@ -147,7 +148,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	}
 	before := mr.Actor.Published().View
 	trained, err := s.trainer(spec.Type)(ctx, spec, data, learn.TrainOptions{
-		Seed: through, Progress: j.Report, PlainSets: s.Level() < command.LevelSets, Memory: int(s.Memory.Limit / memoryPart),
+		Seed: through, Progress: j.Report, PlainSets: s.Level() < command.LevelSets, Memory: src.Memory,
 		Before: before,
 	})
 	if err != nil {

@@ -68,6 +68,11 @@ func TestLargeStatesTakeTurns(t *testing.T) {
 		for _, q := range a.stateTurns.tenants {
 			n += q.requests
 		}
+		a.rebuildTurns.mu.Lock()
+		defer a.rebuildTurns.mu.Unlock()
+		for _, q := range a.rebuildTurns.tenants {
+			n += q.requests - 1 // one has gone on to the turns for states
+		}
 		return n == len(large)
 	})
 	// Those that wait hold up no other read, and no small write.

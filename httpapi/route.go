@@ -41,10 +41,10 @@ type route struct {
 	// as it would hold up the others while it does nothing.
 	waits bool
 	// hasState says whether a request may bring or ask for a large state of a model. It then waits for
-	// one of the few turns for states, and for no other. nil: never.
+	// one of the few turns for states, and for no turn of reads. nil: never.
 	hasState func(*request) bool
-	// rebuilds says whether a request may take long although it is small: it loads or copies a model's state
-	// in the log, which all writes wait for, or reads the history. A tenant has one at a time. nil: never.
+	// rebuilds says whether a request may load or copy a model's state in the log, which all writes wait
+	// for, or read the history. A tenant has one at a time. nil: never.
 	rebuilds func(*request) bool
 
 	v2           bool // has the envelope of the second version

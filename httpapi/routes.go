@@ -27,12 +27,12 @@ func (s *Server) apiRoutes() []*route {
 	const experiments, experiment = "/api/v1/experiments", "/api/v1/experiments/{id}"
 	table := []*route{
 		{method: get, path: models, access: viewer, class: ClassRead, strong: true, handle: s.listModels},
-		{method: post, path: models, access: editor, class: ClassWrite, write: true, hasState: largeBody, rebuilds: recallsMuch, handle: s.createModel},
+		{method: post, path: models, access: editor, class: ClassWrite, write: true, hasState: largeBody, rebuilds: costlyCreate, handle: s.createModel},
 		{method: remove, path: models, access: editor, class: ClassWrite, write: true, handle: s.deleteModelByQuery},
 		{method: get, path: model, access: viewer, class: ClassRead, strong: true, hasState: includesState, handle: s.getModel},
 		{method: put, path: model, access: editor, class: ClassWrite, write: true, hasState: largeBody, rebuilds: moreThanStatus, handle: s.updateModel},
 		{method: remove, path: model, access: editor, class: ClassWrite, write: true, handle: s.deleteModel},
-		{method: post, path: models + "/import", access: admin, class: ClassWrite, write: true, maxBody: maxImport, bodyTime: importTime, hasState: largeBody, handle: s.importModel},
+		{method: post, path: models + "/import", access: admin, class: ClassWrite, write: true, maxBody: maxImport, bodyTime: importTime, hasState: largeBody, rebuilds: always, handle: s.importModel},
 		{method: get, path: model + "/predictors", access: viewer, class: ClassRead, waits: true, handle: s.modelPredictors},
 		{method: get, path: model + "/export", access: editor, class: ClassRead, hasState: always, handle: s.exportModel},
 		{method: post, path: model + "/restore", access: editor, class: ClassWrite, write: true, rebuilds: always, handle: s.restoreVersion},

@@ -84,20 +84,26 @@ func (rq *request) run(ctx *fasthttp.RequestCtx) (panicked bool, err error) {
 	if err := rq.admit(ctx); err != nil {
 		return false, err
 	}
-	switch rt := rq.route; {
-	case rt.hasState != nil && rt.hasState(rq):
-		err = rq.inTurn(rq.server.stateTurns, (*request).handle)
-	case rt.rebuilds != nil && rt.rebuilds(rq):
+	if rt := rq.route; rt.rebuilds != nil && rt.rebuilds(rq) {
 		err = rq.inTurn(rq.server.rebuildTurns, (*request).rebuild)
-	case rt.takesTurns():
-		err = rq.inTurn(rq.server.turns, (*request).handle)
-	default:
-		err = rq.handle()
+	} else {
+		err = rq.handleInTurn()
 	}
 	if err != nil {
 		return false, err
 	}
 	return false, rq.reserve(len(rq.out))
+}
+
+// handleInTurn calls handle in one of the node's turns, if the request needs one.
+func (rq *request) handleInTurn() error {
+	switch rt := rq.route; {
+	case rt.hasState != nil && rt.hasState(rq):
+		return rq.inTurn(rq.server.stateTurns, (*request).handle)
+	case rt.takesTurns():
+		return rq.inTurn(rq.server.turns, (*request).handle)
+	}
+	return rq.handle()
 }
 
 // handle calls the route's handler if the key still permits the request. The client decides how

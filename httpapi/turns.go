@@ -112,7 +112,7 @@ func (rq *request) rebuild() error {
 		}
 	}
 	bytes, begin := s.engine.Memory.Of(rq.owner()), time.Now()
-	err := rq.handle()
+	err := rq.handleInTurn()
 	if took := time.Since(begin); took > slowChange && max(bytes, s.engine.Memory.Of(rq.owner())) > largeTenant {
 		s.rebuildTurns.rest(tenant, min(restFactor*took, longestRest))
 	}
@@ -151,9 +151,12 @@ func (rt *route) takesTurns() bool {
 func largeBody(rq *request) bool     { return len(rq.body) > firstRead }
 func includesState(rq *request) bool { return rq.query.Has("include") }
 func always(*request) bool           { return true }
-func recallsMuch(rq *request) bool   { return rq.server.engine.Registry.RecallsMuch(rq.tenant()) }
+
+func costlyCreate(rq *request) bool {
+	return largeBody(rq) || rq.server.engine.Registry.RecallsMuch(rq.tenant())
+}
 
 func moreThanStatus(rq *request) bool {
 	var fields map[string]json.RawMessage
-	return json.Unmarshal(rq.body, &fields) != nil || len(fields) != 1 || fields["status"] == nil
+	return largeBody(rq) || json.Unmarshal(rq.body, &fields) != nil || len(fields) != 1 || fields["status"] == nil
 }

@@ -32,7 +32,7 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 		return learn.Trained{}, err
 	}
 	inputs := encode.NewInputs(&spec)
-	t := &trainer{src: examplecache.Remember(src, inputs.Uses), opts: opts, inputs: inputs}
+	t := &trainer{src: examplecache.Remember(src, examplecache.LimitOf(&opts), inputs.Uses), opts: opts, inputs: inputs}
 	if err := t.profile(ctx, cfg); err != nil {
 		return learn.Trained{}, err
 	}

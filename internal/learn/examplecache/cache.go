@@ -4,6 +4,7 @@
 package examplecache
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"math"
@@ -16,6 +17,9 @@ import (
 // Limit is how many bytes of examples a training may remember, besides what it
 // holds anyway: about four million rows of ten fields.
 const Limit = 256 << 20
+
+// LimitOf returns the limit of a training: less than Limit on a small node.
+func LimitOf(opts *learn.TrainOptions) int { return min(Limit, cmp.Or(opts.Memory, Limit)) }
 
 // Cache is a compact copy of examples. It is bounded: when they turn out to be
 // too many it forgets them all, and who wants them again has to read them again.
@@ -280,14 +284,15 @@ func (r *Row) read(b []byte) []byte {
 
 // Remember returns a source that gives src's examples and remembers those of the
 // first scan, of which it gives later ones the id, the label, the weight and the
-// fields that uses reports. When they are more than Limit permits, every scan is
+// fields that uses reports. When they take more than limit bytes, every scan is
 // one of src.
-func Remember(src learn.Source, uses func(field string) bool) learn.Source {
-	return &remembered{src: src, uses: uses}
+func Remember(src learn.Source, limit int, uses func(field string) bool) learn.Source {
+	return &remembered{src: src, limit: limit, uses: uses}
 }
 
 type remembered struct {
 	src   learn.Source
+	limit int
 	uses  func(string) bool
 	cache *Cache // nil before a scan has come to its end
 }
@@ -299,7 +304,7 @@ func (r *remembered) Scan(ctx context.Context, f func(*learn.Example) error) err
 		}
 		return r.src.Scan(ctx, f)
 	}
-	t := New(Limit, r.uses)
+	t := New(r.limit, r.uses)
 	err := r.src.Scan(ctx, func(ex *learn.Example) error {
 		t.Add(ex)
 		return f(ex)

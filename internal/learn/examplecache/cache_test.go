@@ -82,7 +82,7 @@ func collect(t *testing.T, src learn.Source) (list []learn.Example) {
 
 func TestLaterScansGiveWhatTheFirstGave(t *testing.T) {
 	src := random(50_000) // several blocks
-	r := Remember(src, func(field string) bool { return field != "field-7" })
+	r := Remember(src, Limit, func(field string) bool { return field != "field-7" })
 	first, second, third := collect(t, r), collect(t, r), collect(t, r)
 	if !reflect.DeepEqual(first, src.list) {
 		t.Error("the first scan does not give the source's examples")
@@ -97,6 +97,14 @@ func TestLaterScansGiveWhatTheFirstGave(t *testing.T) {
 	}
 	if !reflect.DeepEqual(third, second) || src.scans != 1 {
 		t.Errorf("a third scan differs, or there were %d scans of the source, want 1", src.scans)
+	}
+}
+
+func TestASmallNodeRemembersLess(t *testing.T) {
+	src := random(50_000)
+	r := Remember(src, LimitOf(&learn.TrainOptions{Memory: blockSize}), func(string) bool { return true })
+	if first := collect(t, r); !reflect.DeepEqual(collect(t, r), first) || src.scans != 2 {
+		t.Errorf("the second scan differs, or there were %d scans of the source, want 2", src.scans)
 	}
 }
 
@@ -140,7 +148,7 @@ func TestTooManyExamplesAreReadAgain(t *testing.T) {
 // A scan that did not come to its end is none.
 func TestAnInterruptedScanIsForgotten(t *testing.T) {
 	src := random(100)
-	r := Remember(src, func(string) bool { return true })
+	r := Remember(src, Limit, func(string) bool { return true })
 	stop := errors.New("stop")
 	if err := r.Scan(t.Context(), func(*learn.Example) error { return stop }); !errors.Is(err, stop) {
 		t.Errorf("Scan() = %v, want %v", err, stop)

@@ -1,7 +1,6 @@
 package logistic
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"math/rand/v2"
@@ -25,7 +24,7 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if !cfg.seeded {
 		cfg.seed = opts.Seed
 	}
-	t := training{cfg: cfg, opts: &opts, rng: rand.New(rand.NewPCG(cfg.seed, 0)), remember: min(examplecache.Limit, cmp.Or(opts.Memory, math.MaxInt))}
+	t := training{cfg: cfg, opts: &opts, rng: rand.New(rand.NewPCG(cfg.seed, 0)), remember: examplecache.LimitOf(&opts)}
 	if err := t.read(ctx, &spec, src); err != nil {
 		return learn.Trained{}, err
 	}

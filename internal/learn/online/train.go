@@ -35,7 +35,7 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if !cfg.normalize {
 		return learn.TrainInOrder(ctx, "online.Train", all, fitting, src, opts)
 	}
-	src, err := learn.ShuffleIfSorted(ctx, examplecache.Remember(src, all.inputs.Uses))
+	src, err := learn.ShuffleIfSorted(ctx, examplecache.Remember(src, examplecache.LimitOf(&opts), all.inputs.Uses))
 	if err != nil {
 		return learn.Trained{}, err
 	}

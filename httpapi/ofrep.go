@@ -131,8 +131,11 @@ func (s *Server) serveFlag(rq *request, id string) (f flag) {
 	return f
 }
 
-// expose records that the visitor got the variant. It returns when that is durable.
+// expose records that the visitor got the variant, except in a dry run. It returns when that is durable.
 func (f *flag) expose(rq *request) (core.Receipt, error) {
+	if rq.score.request.DryRun {
+		return core.Receipt{}, nil
+	}
 	return rq.server.engine.Optimizations.Expose(&f.optimizer, f.served, rq.serve.visitor, f.cell)
 }
 
@@ -156,7 +159,7 @@ func (rq *request) appendFlag(dst []byte, key string, f *flag) []byte {
 	dst = append(append(dst, o.ID...), `","model_id":"`...)
 	dst = append(append(dst, o.Model.ID...), `","is_holdout":`...)
 	dst = jsontext.AppendNumber(strconv.AppendBool(dst, v.Holdout), "propensity", v.Propensity)
-	if o.PublicServe {
+	if o.PublicServe && !rq.score.request.DryRun {
 		dst = append(dst, `,"reward_token":"`...)
 		dst = append(rq.server.engine.Optimizations.AppendRewardToken(dst, o, rq.serve.visitor, rq.server.clusterTime()), '"')
 	}
@@ -412,7 +415,7 @@ func (rq *request) evaluationContext(family bool) {
 			rq.offers()
 		case rq.key == "idempotencyKey" && family: // an SDK cannot send a header with one evaluation
 			rq.idempotencyKey = rq.str(1, maxName)
-		case rq.key == "dryRun" && family:
+		case rq.key == "dryRun":
 			rq.score.request.DryRun = rq.boolean()
 		case family:
 			rq.Skip() // contextRow reads it

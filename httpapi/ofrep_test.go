@@ -239,6 +239,32 @@ func TestArchivedFlagByName(t *testing.T) {
 	}
 }
 
+func TestAPreviewOfAnOptimizationIsNoExposure(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	a.must(200, patch, "/api/v2/optimizations/"+o.ID, a.editor, `{"public_serve":true}`)
+	const preview = `{"targetingKey":"v","dryRun":true}`
+	if f := a.flag(200, a.service, o.ID, preview); f.Value == nil || f.Metadata.RewardToken != "" {
+		t.Errorf("got %+v, want a value, and no token for a reward", f)
+	}
+	a.must(200, post, prefixOFREP, a.service, `{"context":`+preview+`}`)
+	a.flag(200, a.service, o.ID, `{"targetingKey":"v"}`)
+	if n := a.Server.engine.Optimizations.Served.Served.Load(); n != 1 {
+		t.Errorf("got %d exposures, want that of the last read", n)
+	}
+}
+
+func TestAnOriginMayNameItsDefaultPort(t *testing.T) {
+	a := startAPI(t)
+	o := a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	a.must(200, patch, "/api/v2/optimizations/"+o.ID, a.editor, `{"public_serve":true,"allowed_origins":["https://a.example:443","http://b.example:80","http://c.example:443"]}`)
+	for origin, want := range map[string]bool{"https://a.example": true, "http://b.example": true, "http://a.example": false, "http://c.example": false, "https://c.example": false} {
+		if got := a.Server.engine.Optimizations.PublicOrigin(o.ID, origin); got != want {
+			t.Errorf("%s is permitted: %t, want %t", origin, got, want)
+		}
+	}
+}
+
 func TestAFlagThatIsNamedTwiceHasOneExposure(t *testing.T) {
 	a := startAPI(t)
 	o := a.optimization(fmt.Sprintf(pageBody, "mab", 0))

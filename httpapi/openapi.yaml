@@ -21,7 +21,8 @@ info:
 
     Unknown fields in a body are ignored; `?strict=true` or `Prefer: handling=strict` refuses them, but for what is within
     `config`, `modelState` and other objects whose fields are a model type's own. Bodies are UTF-8 JSON of at
-    most 1 MiB, where a route does not say otherwise; a duplicated field is refused. Times are RFC 3339 in UTC, with milliseconds in /api/v1.
+    most 1 MiB, where a route does not say otherwise; a duplicated field is refused. The dotted names of nested attributes
+    may together be 8 times as long as the body, and 128 KiB. Times are RFC 3339 in UTC, with milliseconds in /api/v1.
 
     Lists take `limit` (1 to 100, 50 by default) and `cursor`, and come newest first, where a route does not say otherwise. The audit log has `page` for `cursor`.
     /api/v2 has `offset` for optimizations; its other lists come whole.
@@ -4754,7 +4755,7 @@ components:
         flags: {type: [array, "null"], maxItems: 100, items: {type: string, minLength: 1, maxLength: 255}, description: "of a bulk evaluation: the optimizations that are shown, by id or name"}
         offers: {type: [array, "null"], maxItems: 1000, items: {anyOf: [{type: string, minLength: 1, maxLength: 255}, {$ref: "#/components/schemas/Offer"}]}, description: "for a family: the offers to choose from"}
         idempotencyKey: {type: [string, "null"], minLength: 1, maxLength: 255, description: "for a family: the id of one showing, such as a page view. All reads with this context are one decision; without it each read is one"}
-        dryRun: {type: [boolean, "null"], description: "for a family: the read is no decision, such as for a preview"}
+        dryRun: {type: [boolean, "null"], description: "the read is no decision and no exposure, such as for a preview"}
       additionalProperties: true
     Flag:
       type: object

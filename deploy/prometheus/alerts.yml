@@ -214,7 +214,7 @@ groups:
 
       - alert: PraetorErrors
         expr: |
-          sum by (instance) (rate(praetor_http_requests_total{class="5xx"}[5m]))
+          sum by (instance) (rate(praetor_http_requests_total{class="5xx", route!="/readyz"}[5m]))
             > 0.01 * sum by (instance) (rate(praetor_http_requests_total[5m]))
         for: 5m
         labels: {severity: warning}

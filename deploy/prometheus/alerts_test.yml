@@ -152,13 +152,15 @@ tests:
               summary: The disk of n1 is full within a day
               runbook: docs/runbook.md#praetordiskfull
 
-  - name: errors of the node count, those of clients do not
+  - name: errors of the node count, those of clients and failed probes do not
     interval: 1m
     input_series:
       - series: 'praetor_http_requests_total{job="praetor", instance="n1", class="2xx"}'
         values: '0+100x20'
       - series: 'praetor_http_requests_total{job="praetor", instance="n1", class="4xx"}'
         values: '0+50x20'
+      - series: 'praetor_http_requests_total{job="praetor", instance="n1", class="5xx", route="/readyz"}'
+        values: '0+12x20'
       - series: 'praetor_http_requests_total{job="praetor", instance="n2", class="2xx"}'
         values: '0+100x20'
       - series: 'praetor_http_requests_total{job="praetor", instance="n2", class="5xx"}'

@@ -341,10 +341,9 @@ func KeyLives(c *Catalogue, tenantID, id string, at decision.Time) bool {
 	return false
 }
 
-// parent returns the tenant that made a sandbox, nil if it was deleted. A tenant that is younger
-// than the sandbox only has the same id.
+// parent returns the tenant that made a sandbox, nil if it was deleted.
 func (c *Catalogue) parent(sandbox *Tenant) *tenant {
-	if of := c.tenants[sandbox.SandboxOf]; of != nil && of.Ordinal < sandbox.Ordinal {
+	if of := c.tenants[sandbox.SandboxOf]; of != nil && sandbox.IsSandboxOf(of.Tenant) {
 		return of
 	}
 	return nil

@@ -32,6 +32,11 @@ type Tenant struct {
 // LevelFormer is the level of the log from which a new tenant gets its FormerDeletedAt.
 const LevelFormer = 11
 
+// IsSandboxOf reports whether t is a sandbox of a tenant. A tenant that is younger than the sandbox only has the same id.
+func (t Tenant) IsSandboxOf(of Tenant) bool {
+	return t.SandboxOf != "" && t.SandboxOf == of.ID && of.Ordinal < t.Ordinal
+}
+
 // Owner returns the tenant whose share of a node this one uses: itself, unless it is a sandbox.
 func (t Tenant) Owner() string { return cmp.Or(t.SandboxOf, t.ID) }
 

@@ -63,15 +63,15 @@ const levelSharedAnswers = 19
 
 // ShareAnswers follows a change of the tenants or of the level.
 func (s *State) ShareAnswers() {
-	ordinals, owners := map[string]uint32{}, map[uint32]uint32{}
+	byID, owners := map[string]catalogue.Tenant{}, map[uint32]uint32{}
 	if s.Catalogue.Settings().Level >= levelSharedAnswers {
 		tenants := s.Catalogue.AllTenants()
 		for _, t := range tenants {
-			ordinals[t.ID] = t.Ordinal
+			byID[t.ID] = t
 		}
 		for _, t := range tenants {
-			if owner := ordinals[t.SandboxOf]; owner != 0 && owner < t.Ordinal { // else its tenant was deleted
-				owners[t.Ordinal] = owner
+			if of := byID[t.SandboxOf]; t.IsSandboxOf(of) {
+				owners[t.Ordinal] = of.Ordinal
 			}
 		}
 	}

@@ -336,6 +336,14 @@ state("a harmful challenger next to an equal one needs somebody", async ({ page,
   await says(`models/${ids[2]}`, /Same is fine/);
 });
 
+state("a model with one score for all is not fine", async ({ page, api, says }) => {
+  const { ids } = await experiment(api, { Old: 25, Same: 25 }, 100);
+  const path = `v1/algorithm-models/${ids[0]}/monitoring`, json = await api("GET", path);
+  Object.assign(json.total, { auc: 0.5, calibration: [{ from: 0.5, to: 0.6, samples: 4, positives: 2, meanScore: 0.5, rate: 0.5 }] });
+  await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
+  await says(`models/${ids[0]}`, /Old gives everybody about the same score/, /too few answers to say/);
+});
+
 state("each of five variants has a line", async ({ page, api, says }) => {
   const ids = await times(5, async (i) => (await api("POST", "v1/algorithm-models", { key: `m${i}`, name: `M${i}`, family: "cards", modelType: "scorecard" })).id);
   const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString();

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -20,12 +21,22 @@ import (
 
 // What web pages may do without a key, for optimizations with public_serve.
 
+// withoutDefaultPort returns an origin as browsers send it.
+func withoutDefaultPort(origin string) string {
+	if strings.HasPrefix(origin, "https:") {
+		return strings.TrimSuffix(origin, ":443")
+	}
+	return strings.TrimSuffix(origin, ":80")
+}
+
 // PublicOrigin reports whether pages of an origin may call an optimization that serves
 // without a key; an empty id stands for any.
 func (s *Optimizations) PublicOrigin(id, origin string) bool {
 	all := s.Machine.Directory.Optimizations()
 	permits := func(o *machine.OptimizationDetail) bool {
-		return o.PublicServe && (slices.Contains(o.AllowedOrigins, origin) || slices.Contains(o.AllowedOrigins, optimization.AnyOrigin))
+		return o.PublicServe && slices.ContainsFunc(o.AllowedOrigins, func(allowed string) bool {
+			return allowed == origin || allowed == optimization.AnyOrigin || withoutDefaultPort(allowed) == origin
+		})
 	}
 	if id != "" {
 		rt := all[id]

@@ -164,3 +164,12 @@ func TestObjectNotesEveryProblemAtItsPath(t *testing.T) {
 		t.Errorf("details = %v\nwant %v", e.Details, want)
 	}
 }
+
+// A postcode is a text. No number would be sent as its category.
+func TestWhichCategoriesAreNumbers(t *testing.T) {
+	for category, want := range map[string]bool{"7": true, "-0.5": true, "007": false, "7.0": false, "NaN": false, "gold": false, "": false} {
+		if got := IsNumber(category); got != want {
+			t.Errorf("IsNumber(%q) = %t, want %t", category, got, want)
+		}
+	}
+}

@@ -87,6 +87,7 @@ function state(m: any, monitoring: any, loss?: string): string {
   if (broken.some((a: any) => a.severity !== "info")) return `${m.name} has a snoozed alert`;
   if (m.metrics?.warnings?.length) return `${m.name} has a warning from its training`;
   if (!monitoring.total.responses) return `${m.name} has no answers to be judged by`;
+  if (monitoring.total.auc === 0.5 && monitoring.total.calibration.length === 1) return `${m.name} gives everybody about the same score`;
   return loss === undefined ? m.name : `${m.name} is fine`;
 }
 
@@ -102,7 +103,8 @@ function summary(m: any, monitoring: any): string {
 
 function promise(bins: any[]): string {
   const wrong = bins.filter((b) => off(b, bins)).length;
-  return !bins.length ? "" : wrong ? `${wrong} of ${bins.length} groups ${wrong === 1 ? "is" : "are"} off` : "yes, as far as chance lets one see";
+  if (wrong) return `${wrong} of ${bins.length} groups ${wrong === 1 ? "is" : "are"} off`;
+  return !bins.length ? "" : bins.reduce((n, b) => n + b.samples, 0) < 100 ? "too few answers to say" : "yes, as far as chance lets one see";
 }
 
 const because: Record<string, string> = {

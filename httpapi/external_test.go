@@ -143,6 +143,21 @@ func TestExternalEndpoint(t *testing.T) {
 	a.must(400, post, path+"/reset-learning", a.editor, "")
 }
 
+func TestAFlagSaysThatItsEndpointFails(t *testing.T) {
+	x := startScoringSystem(t)
+	a := startAPI(t, allowLocal)
+	id := a.create(externalModel(x.URL + "/score"))
+	for _, status := range []string{"challenger", "champion"} {
+		a.must(200, post, "/api/v1/models/"+id+"/registry", a.admin, `{"status":"`+status+`"}`)
+	}
+	for _, status := range []int64{0, 500} {
+		x.status.Store(status)
+		if f := a.flag(200, a.service, "ext", `{"targetingKey":"v","offers":["low","high"]}`); f.Metadata.Degraded != (status != 0) {
+			t.Errorf("the endpoint answers %d: got %+v", status, f)
+		}
+	}
+}
+
 func TestExternalEndpointsTokenIsNotShown(t *testing.T) {
 	x := startScoringSystem(t)
 	a := startAPI(t, allowLocal)

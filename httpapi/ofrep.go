@@ -212,6 +212,9 @@ func (s *Server) evaluateFamily(rq *request, family string) error {
 	if propensity > 0 {
 		dst = jsontext.AppendNumber(dst, "propensity", propensity)
 	}
+	if len(req.Offers) > 0 && a.Ranked[0].Degraded {
+		dst = append(dst, `,"degraded":true`...)
+	}
 	if a.ExperimentID != "" {
 		dst = jsontext.AppendText(jsontext.AppendText(dst, "experimentId", a.ExperimentID), "experimentVariant", a.Variant)
 	}

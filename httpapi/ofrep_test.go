@@ -19,6 +19,7 @@ type flagSeen struct {
 		ModelID        string
 		DecisionID     string
 		Propensity     float64
+		Degraded       bool
 		RewardToken    string `json:"reward_token"`
 	}
 }

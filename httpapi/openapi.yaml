@@ -4778,6 +4778,7 @@ components:
         propensity: {type: number, format: double, description: the chance with which the visitor got this variant or offer}
         reward_token: {type: string, description: "with public_serve: what a page reports its reward with"}
         decisionId: {type: string, description: "of a family, if the context has offers: the decision, for its outcome"}
+        degraded: {type: boolean, description: "of a family, only if true: the offer has the fallback or a clamped score of an external model"}
         experimentId: {type: string}
         experimentVariant: {type: string}
     FlagFailure:

@@ -27,7 +27,7 @@ func (c *modelsExport) Run(ctx limited, env *environment, engine *client.Client,
 		return err
 	}
 	if c.Format == api.FormatPMML {
-		fmt.Fprintln(env.err, "note: PMML has no arrays. If the model has an input that is sent as an array, other tools score such rows differently")
+		fmt.Fprintln(env.err, "note: give other tools booleans as 1 and 0: some take true and false as missing. PMML has no arrays, so they score rows with arrays differently")
 	}
 	_, err = env.out.Write(document)
 	return err

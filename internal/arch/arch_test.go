@@ -109,7 +109,7 @@ var may = map[string][]string{
 	"internal/engine/warehouses": {"internal/attribution", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/machine", "internal/optimization", "internal/warehouse", "internal/warehouse/"},
 	"internal/engine/registry": {
 		"internal/jsontext", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/evidence", "internal/learn", "internal/learn/boosted", "internal/learn/types",
-		"internal/machine", "internal/modelconfig", "internal/pmml",
+		"internal/history", "internal/machine", "internal/modelconfig", "internal/pmml",
 	},
 	"internal/engine/training": {
 		"internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/engine/jobs", "internal/engine/lakes", "internal/engine/registry", "internal/evolve", "internal/lakerows", "internal/learn", "internal/learn/boosted",

@@ -48,7 +48,8 @@ const levelReopened = 16
 // levelShown is the level of the log from which a decision has the time of its impression.
 const levelShown = 16
 
-// LevelRepeated is the level of the log from which a ranking that is repeated after its answer is not silent.
+// LevelRepeated is the level of the log from which the tries of a ranking at several nodes have one
+// provisional silence, and none after the answer.
 const LevelRepeated = 19
 
 // maxKinds is how many kinds of outcomes a tenant's decisions can be marked with; further
@@ -288,6 +289,16 @@ func (m *Memory) BeforeRepetition(tenantNumber uint32, o *decision.Outcome, leve
 		return t.kindsOf(a.had)
 	}
 	return nil
+}
+
+// CountsAgain notes a provisional silence, and reports whether one of its decision was noted before: each
+// node that made a try of the ranking sends one. It is remembered like a decision of its own.
+func (m *Memory) CountsAgain(tenantNumber uint32, o *decision.Outcome, at decision.Time, level uint8) bool {
+	if level < LevelRepeated {
+		return false
+	}
+	once := decision.Outcome{DecisionID: "\x01" + o.DecisionID, Family: o.Family, Type: o.Type, Class: o.Class}
+	return len(m.Add(tenantNumber, &once, at, level)) > 0
 }
 
 // Remove takes an outcome that was undone off its decision, unless one of its kind came before it.

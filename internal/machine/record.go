@@ -70,8 +70,11 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 	if impression && o.Joined && m.local.Pending != nil && m.followsImpressions() {
 		m.local.Pending.Show(t.Ordinal, t.ID, o)
 	}
-	if o.Provisional {
-		o.Earlier = m.Labels.BeforeRepetition(t.Ordinal, o, m.Catalogue.Settings().Level)
+	if level := m.Catalogue.Settings().Level; o.Provisional {
+		if pending.Keyed(o.DecisionID) && m.Labels.CountsAgain(t.Ordinal, o, ctx.at, level) {
+			return OutcomeResult{Duplicate: true}
+		}
+		o.Earlier = m.Labels.BeforeRepetition(t.Ordinal, o, level)
 		m.count(ctx, t, o, false)
 		return OutcomeResult{} // nothing happened that the history could have
 	}

@@ -48,7 +48,7 @@ func TestSilentFamilies(t *testing.T) {
 }
 
 // Clicks have no weight here. "!" marks an outcome that knows that the silence counted. "again" repeats
-// the ranking a minute later, at another node.
+// the ranking a minute later, at another node. "key" gives it an idempotency key.
 func TestADecisionIsOneResponse(t *testing.T) {
 	const at = 1_770_000_000_000
 	for _, c := range []struct {
@@ -64,6 +64,10 @@ func TestADecisionIsOneResponse(t *testing.T) {
 		{labels.LevelRepeated, "click silence convert!", 1, 1},
 		{labels.LevelRepeated, "convert! silence", 1, 1},
 		{labels.LevelRepeated, "silence convert! again silence convert! no_response!", 1, 1},
+		{labels.LevelRepeated, "key silence silence silence no_response! no_response!", 1, 1},
+		{labels.LevelRepeated, "key silence silence convert!", 1, 1},
+		{labels.LevelRepeated, "key convert! silence silence", 1, 1},
+		{labels.LevelRepeated - 1, "key silence silence convert!", 2, 2},
 		{labels.LevelRepeated - 1, "silence convert! again silence", 2, 2},
 		{labels.Level - 1, "click silence convert!", 2, 2},
 		{labels.Level - 1, "silence click! no_response!", 1, 0},
@@ -75,14 +79,18 @@ func TestADecisionIsOneResponse(t *testing.T) {
 		o := outcome("dismiss", "c", "o") // one more response, as counts do not go below 0
 		o.ModelID, o.At = "m", at-1000
 		l.apply(recordCommand(o))
-		o.Joined = true
+		o.DecisionID, o.Joined = "d", true
 		for _, step := range strings.Fields(c.log) {
-			if step == "again" {
+			switch step {
+			case "again":
 				o.At += 60_000
+				continue
+			case "key":
+				o.DecisionID = "key_d"
 				continue
 			}
 			kind, counted := strings.CutSuffix(step, "!")
-			o.DecisionID, o.Type, o.Provisional, o.Counted = "d", kind, kind == "silence", nil
+			o.Type, o.Provisional, o.Counted = kind, kind == "silence", nil
 			if o.Provisional {
 				o.Type = decision.NoResponse
 			}

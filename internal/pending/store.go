@@ -143,6 +143,9 @@ func AppendKeyedID(dst []byte, key [KeySize]byte, family string) []byte {
 	return decision.IDEncoding.AppendEncode(append(dst, keyedPrefix...), raw[:])
 }
 
+// Keyed reports whether an id is that of a ranking with an idempotency key.
+func Keyed(id string) bool { return strings.HasPrefix(id, keyedPrefix) }
+
 // MarkOf returns the mark in an id that the engine made.
 func MarkOf(id string) (mark uint16, ok bool) {
 	if made, ok := decision.ParseDecisionID(id); ok {

@@ -168,8 +168,7 @@ func (n *Node) claim() *nodeport.Claim {
 func (n *Node) hasData() bool { return n.fsm.Time().At != 0 }
 
 // checkClaim keeps a cluster empty that lost disks have probably founded. A cluster with data is
-// never stopped. The node must have caught up, or its state
-// only seems empty.
+// never stopped. The node must have caught up, or its state only seems empty.
 func (n *Node) checkClaim() error {
 	if n.hasData() {
 		return nil

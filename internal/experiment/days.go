@@ -38,10 +38,12 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 			reason = api.DaysBehind
 		}
 		if both := r.buckets[leader] + r.buckets[other]; !found {
-			if reason = api.DaysMissing; r.Answers.PValue >= alpha {
-				pair.Rivals = withoutSign
+			dispersion := r.dispersion
+			if r.Answers.PValue >= alpha { // the days have the excess too, which the whole does not show
+				pair.Rivals, dispersion = withoutSign, max(dispersion, r.counts[leader].wholeDispersion, r.counts[other].wholeDispersion)
 			}
-			d, found = pair.Missing(r.buckets[other]/both, r.dispersion)
+			reason = api.DaysMissing
+			d, found = pair.Missing(r.buckets[other]/both, dispersion)
 		}
 		if !found {
 			continue

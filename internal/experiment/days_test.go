@@ -171,7 +171,7 @@ func TestMissingDaysAgainstTheTruth(t *testing.T) {
 	learns := course(func(day int) float64 { return min(0.06+0.02*float64(day), 0.25) })
 	rises := course(func(day int) float64 { return 0.08 + 0.06*float64(day)/(days-1) })
 	ramp := course(func(day int) float64 { return 0.1 + 0.8*float64(day)/(days-1) }) // as in an experiment of an earlier system
-	type truth struct{ yes, no, arrive course } // without no, everybody answers
+	type truth struct{ yes, no, arrive course }                                      // without no, everybody answers
 	for _, c := range []struct {
 		name                 string
 		champion, challenger truth

@@ -32,7 +32,7 @@ type Count struct {
 	designEffect float64 // of Tally; 0 is 1
 	// The dispersions of the numbers of samples and of positive ones, of Tally; 0 is 1.
 	dispersion, positiveDispersion float64
-	wholeEffect                    float64 // the design effect with the excess
+	wholeEffect, wholeDispersion   float64 // with the excess
 	earned                         earnings
 	late                           *lateCount       // nil unless a variant has a late answer
 	uncounted                      *uncountedValues // nil unless a variant has one

@@ -401,7 +401,7 @@ paths:
         praetor has everything, with all versions and their states; a version that cannot be restored here has none. The other formats
         have what scores. Secrets of the configuration are not in any. Nor is the evidence of `learningConfig.adaptive`: an imported model starts without it.
         Where PMML declares a field as a double, give its reader a boolean as 1 or 0: some readers take `true` as missing.
-        PMML has no arrays. Other tools would score such rows differently, so the export is refused (422) if an input of the model is an array in one of the newest 1000 outcomes.
+        PMML has no arrays. Other tools would score rows with arrays differently, so the export is refused (422) if an input of the model is an array in one of the newest 1000 outcomes.
 
         Each version has a whole state. An export that is larger than the node's memory for answers (an eighth of `--max-memory`, at least 64 MiB)
         is refused with 413, and the message says how many versions fit. An import takes at most 64 MiB.

@@ -42,3 +42,15 @@ func TestPromotingAWinnerOfAnotherFamilySaysWhatIsLeftToDo(t *testing.T) {
 		t.Errorf("after the steps of the hint: got %q", got)
 	}
 }
+
+func TestWhichAUCTheGuardCanTrust(t *testing.T) {
+	for metrics, want := range map[string]bool{
+		`{"auc":0.7,"evaluation":"holdout"}`: true, `{"auc":0.7}`: true, `{"auc":0.9,"evaluation":"in_sample"}`: false, `{}`: false,
+	} {
+		var m api.Model
+		m.Metrics = []byte(metrics)
+		if got := heldOutAUC(&m); got != want {
+			t.Errorf("heldOutAUC(%s) = %t, want %t", metrics, got, want)
+		}
+	}
+}

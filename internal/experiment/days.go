@@ -37,13 +37,13 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 		if found && d.Behind {
 			reason = api.DaysBehind
 		}
-		if both := r.buckets[leader] + r.buckets[other]; !found {
+		if !found {
 			dispersion := r.dispersion
 			if r.Answers.PValue >= alpha { // the days have the excess too, which the whole does not show
 				pair.Rivals, dispersion = withoutSign, max(dispersion, r.counts[leader].wholeDispersion, r.counts[other].wholeDispersion)
 			}
 			reason = api.DaysMissing
-			d, found = pair.Missing(r.buckets[other]/both, dispersion)
+			d, found = pair.Missing(r.buckets[other]/(r.buckets[leader]+r.buckets[other]), dispersion)
 		}
 		if !found {
 			continue

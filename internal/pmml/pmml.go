@@ -16,7 +16,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/learn/scorecard"
 )
 
-// Meta is what is known of the model besides its state. Nothing in it changes a
+// Meta is what is known of the model in addition to its state. Nothing in it changes a
 // score, and what is empty is left out of the header.
 type Meta struct {
 	ModelKey           string
@@ -82,7 +82,7 @@ func (m *Meta) check(p *decision.Problems) {
 // checkInput notes a field that the model reads, if it is sent as an array.
 func (m *Meta) checkInput(p *decision.Problems, name string) {
 	if m.Arrays[name] {
-		p.Addf("inputs["+name+"]", "is sent as an array, and a field of PMML has one value; send its members as booleans, or leave it out of the model")
+		p.Addf("inputs["+name+"]", "is sent as an array, and a field of PMML has one value; send its members as numbers, 1 or 0, or leave it out of the model")
 	}
 }
 

@@ -164,7 +164,7 @@ type PromotionHold struct {
 
 // DaysWarning names the days that put a verdict in doubt.
 type DaysWarning struct {
-	Reason string `json:"reason"` // DaysBehind, DaysFell or DaysMissing
+	Reason string `json:"reason"` // DaysBehind, DaysFell, DaysMissing or DaysFaded
 	From   Date   `json:"from"`
 	To     Date   `json:"to"` // included
 	// One of them is the champion. The leader has the higher rate over the whole experiment.
@@ -178,6 +178,10 @@ func (w *DaysWarning) String() string {
 		return fmt.Sprintf("from %s to %s %s lacks answers: it has %d, and %s has %d. The other days show no winner. Check that the answers of both arrive, and none from outside the experiment. If the warning stays, start a new experiment",
 			w.From, w.To, w.Rival.Variant, w.Rival.Samples, w.Leader.Variant, w.Leader.Samples)
 	}
+	if w.Reason == DaysFaded {
+		return fmt.Sprintf("the lead of %s over %s has faded: %.4f against %.4f from %s to %s, and %.4f against %.4f before. These last days show no winner",
+			w.Leader.Variant, w.Rival.Variant, w.Leader.Rate, w.Rival.Rate, w.From, w.To, w.Leader.OtherRate, w.Rival.OtherRate)
+	}
 	found := fmt.Sprintf("%s leads, but is behind %s: %.4f against %.4f", w.Leader.Variant, w.Rival.Variant, w.Leader.Rate, w.Rival.Rate)
 	if w.Reason == DaysFell {
 		found = fmt.Sprintf("%s has a rate of %.4f, and %.4f on its other days", w.Rival.Variant, w.Rival.Rate, w.Rival.OtherRate)
@@ -190,6 +194,7 @@ const (
 	DaysBehind  = "leader_behind" // the leader is clearly behind on the last days
 	DaysFell    = "rival_fell"    // the rival's rate alone fell on these days, and the other days show no winner
 	DaysMissing = "rival_missing" // the rival lacks answers on these days, and the other days show no winner; only in experiments
+	DaysFaded   = "lead_faded"    // the lead is clearly smaller on the last days, and these show no winner; only in experiments
 )
 
 // DaysOfVariant is what a variant had on the days of a warning.

@@ -38,12 +38,16 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 			reason = api.DaysBehind
 		}
 		if !found {
-			dispersion := r.dispersion
+			pair, dispersion := pair, r.dispersion
 			if r.Answers.PValue >= alpha { // the days have the excess too, which the whole does not show
 				pair.Rivals, dispersion = withoutSign, max(dispersion, r.counts[leader].wholeDispersion, r.counts[other].wholeDispersion)
 			}
 			reason = api.DaysMissing
 			d, found = pair.Missing(r.buckets[other]/(r.buckets[leader]+r.buckets[other]), dispersion)
+		}
+		if !found {
+			reason = api.DaysFaded
+			d, found = pair.Faded()
 		}
 		if !found {
 			continue

@@ -71,6 +71,8 @@ func TestDaysAgainstTheTruth(t *testing.T) {
 		{"better, both 2 days late", steady(0.1), steady(0.12), 1000, [2]int{2, 2}, healthy, 5},
 		{"better, champion a day late", steady(0.1), steady(0.12), 1000, [2]int{1, 0}, healthy, 100},
 		{"better, champion 3 days late", steady(0.1), steady(0.12), 1000, [2]int{3, 0}, healthy, 100},
+		{"better, the lead shrinks", steady(0.1), steady(0.15).times(1.4, 0, 3), 1000, [2]int{}, healthy, 13},
+		{"better, no yeses of both at the end", steady(0.1).times(0, 18, days), steady(0.15).times(0, 18, days), 1000, [2]int{}, healthy, 5},
 		{"all yeses lost", steady(0.1).times(0, 7, days), steady(0.1), 1000, [2]int{}, 7, 1},
 		{"all yeses lost, rare", steady(0.01).times(0, 7, days), steady(0.01), 300, [2]int{}, 7, 8},
 		{"all yeses lost for 3 days", steady(0.1).times(0, 7, 10), steady(0.1), 1000, [2]int{}, 7, 3},
@@ -80,7 +82,10 @@ func TestDaysAgainstTheTruth(t *testing.T) {
 		{"half of the challenger's lost", steady(0.1), steady(0.1).times(0.5, 7, days), 1000, [2]int{}, 7, 3},
 		{"30 % lost", steady(0.1).times(0.7, 7, days), steady(0.1), 1000, [2]int{}, 7, 20},
 		{"15 % lost", steady(0.1).times(0.85, 7, days), steady(0.1), 1000, [2]int{}, 7, 70},
-		{"the leader falls behind", steady(0.1), steady(0.15).times(0.4, 18, days), 1000, [2]int{}, 18, 25},
+		{"the leader falls behind", steady(0.1), steady(0.15).times(0.4, 18, days), 1000, [2]int{}, 18, 3},
+		{"the lead ends", steady(0.1), steady(0.1).times(2, 0, 3), 1000, [2]int{}, 3, 8},
+		{"a smaller lead ends", steady(0.1), steady(0.1).times(1.3, 0, 7), 1000, [2]int{}, 7, 30},
+		{"the challenger catches up", steady(0.1), steady(0.1).times(0.8, 0, 7), 10000, [2]int{}, 7, 8},
 	} {
 		p, rng := plan(t, "e", 0, 50_00, 50_00), rand.New(rand.NewPCG(8, 1))
 		var warned, looks, named, namedAtEnd, namedWithout int

@@ -279,6 +279,14 @@ state("answers that are lost in a sale make no winner, and a winner with more an
   await says("", /New is better/, /more than its share of the answers/, /A click is a yes/);
 });
 
+state("a lead that has faded makes no winner", async ({ page, api, says }) => {
+  const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString(), { id, ids } = await experiment(api, { Old: 0, New: 0 }, 0, [], ago(6));
+  const answer = async (k, day, n, rate) => api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `c${k}-${day}-${i}`, modelId: ids[k], timestamp: ago(day), outcome: i % 100 < rate ? "accept" : "dismiss" })) });
+  await Promise.all([4, 3, 2, 1].flatMap((day) => [answer(0, day, 800, 10), answer(1, day, 400, day === 4 ? 50 : 10)]));
+  await page.reload();
+  assert.doesNotMatch(await says(`tests/${id}`, /Not decided: the lead of New has faded/, /At first New had 50/), /is better|Make New/);
+});
+
 state("the winner of an ended test waits until it is the champion", async ({ page, api, says }) => {
   const { id, ids } = await experiment(api, { Old: 10, New: 40 }, 300);
   await api("PUT", `v1/experiments/${id}`, { status: "completed" });

@@ -91,6 +91,12 @@ function inDoubt(w: any, byDay: any[], name: (variant: string) => string): { ans
       text: `${leader} had ${plural(w.leader.samples, "answer")} then, and ${rival} ${num(w.rival.samples)}. The other days show no winner. Check that the answers of both arrive, and none from outside the test.`,
     };
   }
+  if (w.reason === "lead_faded") {
+    return {
+      answer: `Not decided: the lead of ${leader} has faded`,
+      text: `At first ${leader} had ${pct(w.leader.otherRate)}, and ${rival} ${pct(w.rival.otherRate)}. They had ${pct(w.leader.rate)} and ${pct(w.rival.rate)} ${when}, which shows no winner.`,
+    };
+  }
   const lasts = !byDay.some((d) => d.date > w.to && d.variants.some((v: any) => v.variant === w.rival.variant && v.positives));
   const since = lasts ? `since ${day(w.from)}` : when;
   const found = behind ? `${leader} leads over the whole test, but is behind` : w.rival.rate ? `${rival} had far fewer yeses` : `${rival} ${lasts ? "has had" : "had"} no yes`;

@@ -400,7 +400,8 @@ paths:
       description: |
         praetor has everything, with all versions and their states; a version that cannot be restored here has none. The other formats
         have what scores. Secrets of the configuration are not in any. Nor is the evidence of `learningConfig.adaptive`: an imported model starts without it.
-        Where PMML declares a field as a double, give its reader a boolean as 1 or 0: some readers take `true` as missing.
+        Give a reader of PMML each field in its declared type: some misread `true` for a double, or 1 for a boolean. An input that the newest 1000 outcomes have
+        only as a boolean is declared as one. The export is refused (422) if it is also used as a number.
         PMML has no arrays. Other tools would score rows with arrays differently, so the export is refused (422) if an input of the model is an array in one of the newest 1000 outcomes.
 
         Each version has a whole state. An export that is larger than the node's memory for answers (an eighth of `--max-memory`, at least 64 MiB)
@@ -7320,7 +7321,7 @@ components:
       description: "days that put the comparison with the champion in doubt; absent if there are none. anytime is then not conclusive, and autoPromote does not promote the variant. The leader has the higher rate over the whole experiment; it or its rival is the champion"
       required: [reason, from, to, leader, rival]
       properties:
-        reason: {type: string, enum: [leader_behind, rival_fell, rival_missing], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its acceptances got lost, and the other days show no winner. rival_missing: the rival has clearly less than its share of the answers on these days, and the other days show no winner"}
+        reason: {type: string, enum: [leader_behind, rival_fell, rival_missing, lead_faded], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its acceptances got lost, and the other days show no winner. rival_missing: the rival has clearly less than its share of the answers on these days, and the other days show no winner. lead_faded: the lead is clearly smaller on the last days, and these show no winner"}
         from: {type: string, format: date}
         to: {type: string, format: date, description: included}
         leader: {$ref: "#/components/schemas/DaysOfVariant"}

@@ -27,7 +27,7 @@ func (c *modelsExport) Run(ctx limited, env *environment, engine *client.Client,
 		return err
 	}
 	if c.Format == api.FormatPMML {
-		fmt.Fprintln(env.err, "note: give other tools booleans as 1 and 0: some take true and false as missing. PMML has no arrays, so they score rows with arrays differently")
+		fmt.Fprintln(env.err, "note: give other tools each field in the type that the file declares: some misread true for 1, or 1 for true. PMML has no arrays, so they score rows with arrays differently")
 	}
 	_, err = env.out.Write(document)
 	return err

@@ -125,6 +125,45 @@ func TestAModelThatReadsAnArrayHasNoPMML(t *testing.T) {
 	}
 }
 
+// Some tools take true and false as missing where a field is declared as a number.
+func TestPMMLDeclaresBooleans(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	member := func(value float64) decision.Row { return decision.Row{{Name: "member", Kind: decision.Bool, Num: value}} }
+	all := mixed(600)
+	for i := range all {
+		all[i].Attributes = append(member(float64(1-i%2)), all[i].Attributes...)
+	}
+	n.record(all...)
+	fitted := n.model("fitted", decision.LogisticRegression, "config", `{"crosses":[]}`).ID
+	n.train(fitted)
+	d, err := n.Registry.ExportModel(n.ctx, n.tenant, fitted, registry.FormatPMML, registry.ExportOptions{})
+	if want := `name="member" optype="categorical" dataType="boolean"`; err != nil || !strings.Contains(string(d.Body), want) {
+		t.Fatalf("ExportModel() = %s, %v, want %s", d.Body, err, want)
+	}
+	key := "back"
+	back, _, err := n.Registry.ImportModel(n.ctx, n.w(), registry.Import{
+		Format: registry.FormatPMML, Model: json.RawMessage(encoded(t, string(d.Body))), Fields: catalogue.ModelFields{Key: &key, Name: &key},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if yes, no := n.expected(fitted, member(1)), n.expected(fitted, member(0)); yes < no+0.1 {
+		t.Fatalf("got the scores %v and %v, want a model that uses the boolean", yes, no)
+	}
+	for _, row := range []decision.Row{nil, member(0), member(1)} {
+		if got, want := n.expected(back.ID, row), n.expected(fitted, row); !(math.Abs(got-want) <= 1e-9) {
+			t.Errorf("the score of %+v = %v, want %v", row, got, want)
+		}
+	}
+	for value, refused := range map[string]bool{"true": false, "1": true} {
+		card := n.model("card-"+value, decision.Scorecard, "config", `{"rules":[{"field":"member","operator":"eq","value":`+value+`,"points":10}]}`)
+		if _, err := n.Registry.ExportModel(n.ctx, n.tenant, card.ID, registry.FormatPMML, registry.ExportOptions{}); (err != nil) != refused {
+			t.Errorf("a rule with %s: ExportModel() = %v, want a refusal: %v", value, err, refused)
+		}
+	}
+}
+
 // expected is the score of a model; of one that explores, that without exploring.
 func (n *node) expected(id string, row decision.Row) float64 {
 	n.t.Helper()

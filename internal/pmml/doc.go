@@ -16,7 +16,8 @@
 //     other value is missing, as it is for the model.
 //   - string, where the model has texts: a text, a boolean as "true" or "false", or
 //     a number as its shortest decimal text.
-//   - boolean, where a scorecard has only true and false.
+//   - boolean, where a scorecard has only true and false, or where a number of a
+//     logistic regression is sent only as a boolean.
 //
 // The caller of the reader converts booleans and numbers so: readers differ in what
 // they make of another type, and some read the text "12" as a number. A PMML field
@@ -28,5 +29,6 @@
 // A model that no PMML document can say is refused with KindUnprocessable and the
 // rules or weights at fault: a field that is compared with numbers and with texts,
 // a field with a number's weight and weights of categories, a field that is sent as
-// an array, and names or texts with characters that XML 1.0 cannot hold.
+// an array, a double that is sent as a boolean, and names or texts with characters
+// that XML 1.0 cannot hold.
 package pmml

@@ -2,6 +2,7 @@ package pmml
 
 import (
 	"io"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn/logistic"
@@ -22,7 +23,8 @@ const (
 // replaces by the mean that the state has; the weight of a category is a
 // CategoricalPredictor, to which a missing or any other value adds 0. A number's
 // bounds are its lowValue and highValue. Where values beyond one bound are missing, the
-// other has no form in PMML and is left out.
+// other has no form in PMML and is left out. A number that is sent only as a boolean has the
+// categories true and false.
 func Logistic(w io.Writer, meta Meta, weights logistic.Weights) error {
 	const op = "pmml.Logistic"
 	var p decision.Problems
@@ -34,7 +36,7 @@ func Logistic(w io.Writer, meta Meta, weights logistic.Weights) error {
 	m := &regressionModel{Normalization: "logit"}
 	m.Name, m.Function = meta.ModelKey, "classification"
 	doc.Model = m
-	table := regressionTable{Intercept: number(weights.Bias), Target: positive}
+	table, intercept := regressionTable{Target: positive}, weights.Bias
 	taken := names{}
 	for i := range weights.Fields {
 		f := &weights.Fields[i]
@@ -43,17 +45,20 @@ func Logistic(w io.Writer, meta Meta, weights logistic.Weights) error {
 		}
 		taken[f.Name] = true
 		checkWeights(&p, f)
-		meta.checkInput(&p, f.Name)
-		if f.Numeric {
-			mf := doc.input(&m.model, f.Name, typeDouble)
+		dataType, categories := typeString, f.Categories
+		if f.Numeric && slices.Equal(meta.Sent[f.Name], []decision.ValueKind{decision.Bool}) {
+			dataType, categories = typeBoolean, booleanWeights(f)
+			intercept += f.Weight * f.Mean
+		} else if f.Numeric {
+			dataType = typeDouble
+		}
+		meta.checkInput(&p, f.Name, dataType)
+		if mf := doc.input(&m.model, f.Name, dataType); dataType == typeDouble {
 			mf.MissingReplacement, mf.MissingTreatment = number(f.Mean), "asValue"
 			mf.bound(f)
 			table.Numeric = append(table.Numeric, predictor{Name: f.Name, Coefficient: number(f.Weight)})
-			continue
 		}
-		doc.input(&m.model, f.Name, typeString)
-		for k := range f.Categories {
-			c := &f.Categories[k]
+		for _, c := range categories {
 			table.Categorical = append(table.Categorical, predictor{f.Name, &c.Value, number(c.Weight)})
 		}
 	}
@@ -64,8 +69,20 @@ func Logistic(w io.Writer, meta Meta, weights logistic.Weights) error {
 		Name: taken.free("outcome"), OpType: categorical, DataType: typeString, Values: []value{{positive}, {negative}},
 	})
 	m.Outputs = []outputField{{Name: taken.free("score"), OpType: continuous, DataType: typeDouble, Feature: "probability", Value: positive}}
+	table.Intercept = number(intercept)
 	m.Tables = []regressionTable{table, {Intercept: "0", Target: negative}}
 	return encode(w, op, doc)
+}
+
+// booleanWeights returns what false and true add, compared with a missing value.
+func booleanWeights(f *logistic.FieldWeights) []logistic.CategoryWeight {
+	weights := []logistic.CategoryWeight{{Value: "false"}, {Value: "true"}}
+	for i := range weights {
+		if x, ok := f.Bounds.Take(float64(i)); ok {
+			weights[i].Weight = f.Weight * (x - f.Mean)
+		}
+	}
+	return weights
 }
 
 // bound says what counts for values beyond the bounds.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -24,8 +25,19 @@ type Meta struct {
 	Version            uint64
 	Timestamp          string // written as it is
 	ApplicationVersion string // of praetor
-	// Arrays are the fields that clients send as arrays. A model that reads one is refused.
-	Arrays map[string]bool
+	Sent               Sent
+}
+
+// Sent has the kinds of values that clients send, by field. A model's state does not have them.
+type Sent map[string][]decision.ValueKind
+
+// Add notes the fields of a row.
+func (s Sent) Add(row decision.Row) {
+	for _, f := range row {
+		if !slices.Contains(s[f.Name], f.Kind) {
+			s[f.Name] = append(s[f.Name], f.Kind)
+		}
+	}
 }
 
 // Write writes the model that the view scores with. Only scorecards and logistic
@@ -79,9 +91,12 @@ func (m *Meta) check(p *decision.Problems) {
 	checkText(p, "applicationVersion", m.ApplicationVersion)
 }
 
-// checkInput notes a field that the model reads, if it is sent as an array.
-func (m *Meta) checkInput(p *decision.Problems, name string) {
-	if m.Arrays[name] {
+// checkInput notes a field that the model reads, if other tools would misread what is sent as that type.
+func (m *Meta) checkInput(p *decision.Problems, name, dataType string) {
+	if dataType == typeDouble && slices.Contains(m.Sent[name], decision.Bool) {
+		p.Addf("inputs["+name+"]", "is used as a number and as a boolean, and a field of PMML has one type; use only one of them, in requests and in rules")
+	}
+	if slices.Contains(m.Sent[name], decision.Member) {
 		p.Addf("inputs["+name+"]", "is sent as an array, and a field of PMML has one value; send its members as numbers, 1 or 0, or leave it out of the model")
 	}
 }

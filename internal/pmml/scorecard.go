@@ -32,7 +32,7 @@ func Scorecard(w io.Writer, meta Meta, card scorecard.Card) error {
 	types := fieldTypes(&p, card.Rules)
 	fields := slices.Sorted(maps.Keys(types))
 	for _, field := range fields {
-		meta.checkInput(&p, field)
+		meta.checkInput(&p, field, types[field])
 	}
 	if err := refuse(op, &p); err != nil {
 		return err

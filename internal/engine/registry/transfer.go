@@ -100,40 +100,34 @@ func (s *Registry) exportPMML(mr *machine.Model) (Document, error) {
 	if p.Fault != nil {
 		return Document{}, p.Fault.Err()
 	}
-	arrays, err := s.arrayFields(mr.TenantID, m.Family)
+	sent, err := s.sentFields(mr.TenantID, m.Family)
 	if err != nil {
 		return Document{}, err
 	}
 	var b bytes.Buffer
-	err = pmml.Write(&b, pmml.Meta{ModelKey: m.Key, Name: m.Name, Version: m.Version, Timestamp: m.UpdatedAt.String(), Arrays: arrays}, p.View)
+	err = pmml.Write(&b, pmml.Meta{ModelKey: m.Key, Name: m.Name, Version: m.Version, Timestamp: m.UpdatedAt.String(), Sent: sent}, p.View)
 	return Document{mediaXML, b.Bytes()}, err
 }
 
-// arrayFields returns the fields that are arrays in the newest outcomes, except in those of other
-// families. A model's state does not say that: a member has a weight as any category has.
-func (s *Registry) arrayFields(tenant, family string) (map[string]bool, error) {
+// sentFields returns the fields of the newest outcomes, except those of other families.
+func (s *Registry) sentFields(tenant, family string) (pmml.Sent, error) {
 	const pages, inPage = 10, 100
 	t, err := s.Machine.Directory.Tenant(tenant)
 	if err != nil {
 		return nil, err
 	}
-	arrays, page := map[string]bool{}, history.Page{More: true}
+	sent, page := pmml.Sent{}, history.Page{More: true}
 	for i := 0; i < pages && page.More; i++ {
 		if page, err = s.Machine.History.List(t.Ordinal, history.Filter{}, page.Next, inPage); err != nil {
 			return nil, &decision.Error{Kind: decision.KindInternal, Op: "engine.ExportModel", Msg: "the history cannot be read", Err: err}
 		}
 		for _, o := range page.Rows {
-			if o.Family != "" && o.Family != family {
-				continue
-			}
-			for _, f := range slices.Concat(o.Attributes, o.Context, o.OfferAttributes) {
-				if f.Kind == decision.Member {
-					arrays[f.Name] = true
-				}
+			if o.Family == "" || o.Family == family {
+				sent.Add(slices.Concat(o.Attributes, o.Context, o.OfferAttributes))
 			}
 		}
 	}
-	return arrays, nil
+	return sent, nil
 }
 
 // exportLightGBM returns the trees in the form they were given in.

@@ -49,6 +49,9 @@ def play(node: Node) -> None:
             for event in yes if n < accepts else no:
                 outcome, _, other = event.partition(" ")
                 call(node, "POST", "respond", decision | {"modelId": model, "outcome": outcome, "offerId": other or offer})
+            if n < accepts:  # the page is drawn again after the yes
+                time.sleep(0.002)
+                call(node, "POST", f"algorithm-models/{model}/score-offer-set", decision | {"offers": [{"id": "second"}, {"id": offer}]})
 
 
 def queries(page: str) -> list[str]:
@@ -81,7 +84,7 @@ def main() -> None:
     binary = str(pathlib.Path(sys.argv[1]).resolve())
     sent = [event.split()[0] for accepts, yes, no in OFFERS.values() for event in yes * accepts + no * (DECISIONS - accepts)]
     decisions = DECISIONS * len(OFFERS)
-    rankings = decisions + decisions // REPEATED
+    rankings = decisions + decisions // REPEATED + sum(accepts for accepts, _, _ in OFFERS.values())
     with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
         node = Node(binary, pathlib.Path(folder), "--decision-log-file-age", "1s")
         try:

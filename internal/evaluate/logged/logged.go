@@ -5,8 +5,8 @@
 //
 // A decision counts once, by its id and family, if it has a choice: scores of single
 // offers and of models that choose nothing have none. Of several rankings with one id
-// the newest counts, as in the engine. An outcome counts once, by its interactionId, for
-// the decision it names, in the window after it.
+// the newest up to the first yes or no counts, as in the engine. An outcome counts once,
+// by its interactionId, for the decision it names, in the window after it.
 //
 // The reward is that of the choice: outcomes that name the chosen offer, or none,
 // count; those of other candidates do not. Where outcomes name other candidates
@@ -141,6 +141,7 @@ type outcome struct {
 	id, offer, kind string
 	at              decision.Time
 	positive        bool
+	answers         bool // it is a yes or a no
 	value           float64
 }
 
@@ -186,6 +187,13 @@ func Load(ctx context.Context, paths []string, o Options) ([]evaluate.Decision, 
 	if l.log.Read, err = decisionlog.ReadAll(ctx, paths, l.add); err != nil {
 		return nil, nil, err
 	}
+	l.match()
+	// A second reading takes less memory than all rankings of each id.
+	if l.log.Repeated > 0 && slices.ContainsFunc(l.decisions, func(d evaluate.Decision) bool { return d.At > l.answeredAt(&d) }) {
+		if _, err := decisionlog.ReadAll(ctx, paths, l.preferAnswered); err != nil {
+			return nil, nil, err
+		}
+	}
 	l.countMakings()
 	l.join()
 	return l.decisions, &l.log, nil
@@ -197,6 +205,7 @@ func (l *loader) add(r *decisionlog.Record) error {
 	from := origin{r.Family, r.CustomerID}
 	if r.Type == decisionlog.TypeOutcome {
 		o := outcome{origin: from, model: r.ModelID, id: r.InteractionID, offer: r.OfferID, kind: r.Outcome, at: r.At, positive: r.Classification == decision.Positive.String()}
+		o.answers = o.positive || r.Classification == decision.Negative.String()
 		if r.ConversionValue != nil {
 			o.value = *r.ConversionValue
 		}
@@ -288,9 +297,8 @@ func (l *loader) familyOf(id string, o *outcome) string {
 	return all[0].family
 }
 
-// join gives the decisions their rewards and leaves out those that have none to be
-// judged by.
-func (l *loader) join() {
+// match gives the outcomes the families of their decisions.
+func (l *loader) match() {
 	for id, all := range l.outcomes {
 		for i := range all {
 			all[i].family = l.familyOf(id, &all[i])
@@ -299,6 +307,36 @@ func (l *loader) join() {
 			}
 		}
 	}
+}
+
+// answeredAt returns the time of a decision's first yes or no; without one, the end of time.
+func (l *loader) answeredAt(d *evaluate.Decision) int64 {
+	first := int64(math.MaxInt64)
+	for _, o := range l.outcomes[d.ID] {
+		if o.answers && o.family == d.Family {
+			first = min(first, int64(o.at))
+		}
+	}
+	return first
+}
+
+// preferAnswered takes a ranking for its decision if the first answer is more likely to be about it.
+// If all rankings are dated after that answer, the oldest is taken.
+func (l *loader) preferAnswered(r *decisionlog.Record) error {
+	i, known := l.seen[key{r.DecisionID, r.Family}]
+	if r.Type == decisionlog.TypeOutcome || !known || i < 0 || !l.wanted(r) || r.Chosen() < 0 {
+		return nil
+	}
+	at, have, answered := int64(r.At), l.decisions[i].At, l.answeredAt(&l.decisions[i])
+	if have > answered && at < have || have <= at && at <= answered {
+		l.decisions[i], l.makings[i] = decisionOf(r, r.Chosen())
+	}
+	return nil
+}
+
+// join gives the decisions their rewards and leaves out those that have none to be
+// judged by.
+func (l *loader) join() {
 	kept := l.decisions[:0]
 	for i := range l.decisions {
 		d := &l.decisions[i]

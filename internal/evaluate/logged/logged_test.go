@@ -152,6 +152,29 @@ func TestTheNewestRankingOfAnIDCounts(t *testing.T) {
 	}
 }
 
+// A page is drawn again after the click, with another offer.
+func TestARankingAfterTheAnswerDoesNotCount(t *testing.T) {
+	ranking := func(minute, choice int) []byte {
+		return choose("own", minute, func(d *decisionlog.Decision) { d.Choice = choice })
+	}
+	click := func(minute int) []byte { return respond(1, "own", "b", "click", decision.Positive, minute) }
+	for name, records := range map[string][][]byte{
+		"after the click":        {ranking(1, 1), click(2), ranking(3, 0)},
+		"before and after":       {ranking(1, 2), ranking(2, 1), click(3), ranking(4, 0)},
+		"after an impression":    {ranking(1, 0), respond(2, "own", "a", "impression", decision.Neutral, 2), ranking(3, 1), click(4)},
+		"between two answers":    {ranking(1, 1), click(2), ranking(3, 0), respond(2, "own", "a", "dismiss", decision.Negative, 4)},
+		"a clock that is behind": {click(0), ranking(1, 1), ranking(3, 0)},
+	} {
+		for range 2 {
+			all, log := load(t, write(t, records...), Options{Max: 1})
+			if d := all["own"]; d.Choice != 1 || d.Reward != 1 || log.Decisions != 1 {
+				t.Errorf("%s: choice %d with reward %v in %d decisions, want 1 with 1 in 1", name, d.Choice, d.Reward, log.Decisions)
+			}
+			slices.Reverse(records)
+		}
+	}
+}
+
 func TestWhatIsMissingIsTold(t *testing.T) {
 	path := write(t, choose("bare", 1, func(d *decisionlog.Decision) { d.Features, d.Degraded = nil, true }),
 		choose("unknown", 2, func(d *decisionlog.Decision) {

@@ -73,9 +73,9 @@ func RestoreBackup(f Founders, backup io.Reader) (*snapshot.Manifest, error) {
 	return datadir.RestoreBackup(f, backup)
 }
 
-// CheckRestored refuses a directory whose restore is not finished, as Open does. It is for
-// callers that write into the directory before Open.
-func CheckRestored(dataDir string) error { return datadir.CheckRestored(dataDir) }
+// CheckDataDir refuses the directory of another node, and one whose restore is not finished, as Open does.
+// It is for callers that write into the directory before Open.
+func CheckDataDir(dataDir, nodeID string) error { return datadir.Check(dataDir, nodeID) }
 
 // LostMembers is a data directory, asked for the members that a restore or a recovery left behind.
 type LostMembers string

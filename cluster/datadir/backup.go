@@ -89,8 +89,8 @@ func restoring(dir string) bool {
 	return mark == nil && errors.Is(identity, fs.ErrNotExist)
 }
 
-// CheckRestored refuses a directory whose restore is not finished: it would found an empty cluster.
-func CheckRestored(dir string) error {
+// checkRestored refuses a directory whose restore is not finished: it would found an empty cluster.
+func checkRestored(dir string) error {
 	if restoring(dir) {
 		return decision.Errorf(decision.KindConflict, "the restore of a backup into %s is not finished; run praetor snapshot restore again, or empty the directory to begin without data", dir)
 	}

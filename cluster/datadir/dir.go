@@ -89,7 +89,7 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 			err = errors.Join(err, d.Close())
 		}
 	}()
-	if err := CheckRestored(path); err != nil {
+	if err := checkRestored(path); err != nil {
 		return nil, err
 	}
 	if d.Owner, err = bindIdentity(path, o.NodeID, o.FoundsAlone); err != nil {

@@ -50,9 +50,21 @@ func bindIdentity(dir, nodeID string, alone bool) (*Owner, error) {
 	case err != nil:
 		return nil, err
 	case owner.ID != nodeID:
-		return nil, decision.Errorf(decision.KindInternal, "data directory %s belongs to node %q, got node id %q; use that id, or another directory", dir, owner.ID, nodeID)
+		return nil, errOtherNode(dir, owner.ID, nodeID)
 	}
 	return owner, nil
+}
+
+func errOtherNode(dir, owner, nodeID string) error {
+	return decision.Errorf(decision.KindInternal, "data directory %s belongs to node %q, got node id %q; use that id, or another directory", dir, owner, nodeID)
+}
+
+// Check refuses the directory of another node, and one whose restore is not finished. It writes nothing.
+func Check(dir, nodeID string) error {
+	if owner, err := readIdentity(dir); err == nil && owner.ID != nodeID {
+		return errOtherNode(dir, owner.ID, nodeID)
+	}
+	return checkRestored(dir)
 }
 
 // readIdentity returns the node that a directory belongs to.

@@ -81,7 +81,7 @@ func Open(config Config, log zerolog.Logger) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cluster.CheckRestored(config.Cluster.DataDir); err != nil {
+	if err := cluster.CheckDataDir(config.Cluster.DataDir, config.Cluster.NodeID); err != nil {
 		return nil, err
 	}
 	l, err := openLocal(&config, log)

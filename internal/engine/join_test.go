@@ -331,6 +331,21 @@ func TestDecisionsOutliveARestart(t *testing.T) {
 	}
 }
 
+func TestDecisionsOutliveAStartWithAWrongID(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	id, _ := n.decide(n.model("m", decision.EpsilonGreedy).ID, "C7", travel)
+	n.stop()
+	config := testConfig(n.dir)
+	config.Cluster.NodeID = "another"
+	if _, err := Open(config, testLog(t)); err == nil {
+		t.Fatal("the node started with another id")
+	}
+	if o := n.restart(t).respond(id, "accept"); !o.Joined {
+		t.Errorf("the outcome is %+v, want it joined", o.Outcome)
+	}
+}
+
 // An outcome finds its decision from any node; when the node that decided is down it is
 // recorded with what it brings, and two labels at once count once.
 func TestOutcomesArriveAtOtherNodes(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -136,7 +137,7 @@ func (s *Source) read() error {
 	if err != nil {
 		return err
 	}
-	cert, err := tls.LoadX509KeyPair(s.files.Cert, s.files.Key)
+	cert, err := s.files.keyPair()
 	if err != nil {
 		return fmt.Errorf("certificate %s with key %s: %w", s.files.Cert, s.files.Key, err)
 	}
@@ -164,6 +165,19 @@ func (s *Source) read() error {
 	}
 	s.stamps, s.current = stamps, m
 	return nil
+}
+
+// keyPair is tls.LoadX509KeyPair, but it does not skip a certificate that is cut off.
+func (f *Files) keyPair() (tls.Certificate, error) {
+	chain, chainErr := os.ReadFile(f.Cert)
+	key, keyErr := os.ReadFile(f.Key)
+	if err := errors.Join(chainErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	if bytes.LastIndex(chain, []byte("-----BEGIN CERTIFICATE-----")) > bytes.LastIndex(chain, []byte("-----END CERTIFICATE-----")) {
+		return tls.Certificate{}, errors.New("the last certificate of the chain is cut off")
+	}
+	return tls.X509KeyPair(chain, key)
 }
 
 // check says why peers would refuse a certificate now.

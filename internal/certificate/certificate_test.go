@@ -108,6 +108,24 @@ func TestEndedCertificateReplacesNoGoodOne(t *testing.T) {
 	}
 }
 
+func TestAChainThatIsCutOffReplacesNoGoodOne(t *testing.T) {
+	files := write(t, t.TempDir(), time.Now().Add(time.Hour))
+	s, err := Open(files, zerolog.Nop())
+	if err != nil {
+		t.Fatal(err)
+	}
+	leaf, err := os.ReadFile(files.Cert)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(files.Cert, append(leaf, leaf[:len(leaf)/2]...), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Reload(); err == nil || s.Usable() {
+		t.Errorf("Reload() = %v, want a refusal, and files that are not usable", err)
+	}
+}
+
 func TestOpenRefuses(t *testing.T) {
 	good := write(t, t.TempDir(), time.Now().Add(time.Hour))
 	other := write(t, t.TempDir(), time.Now().Add(time.Hour))

@@ -7,18 +7,20 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/jsontext"
 	"github.com/praetor-engine/praetor/internal/learn/encode"
 )
 
 // Bounds of a configuration.
 const (
-	maxRules  = 1000 // rules and bins together
+	MaxRules  = 1000 // rules and bins together
 	maxValues = 1000 // of one "in" or "not_in"
-	maxText   = 1000 // bytes of a name or a value
+	MaxText   = 1000 // bytes of a name or a value
 	// largest bounds every number, so that no sum of points overflows.
-	largest = math.MaxFloat64 / (8 * maxRules)
+	largest = math.MaxFloat64 / (8 * MaxRules)
 )
 
 // The defaults of the API.
@@ -49,14 +51,14 @@ func compile(config json.RawMessage, problems *decision.Problems) *Scorecard {
 		problems.Addf("config.maxScore", "must be more than minScore %g, got %g", card.low, card.high)
 	}
 	c := &compiler{problems: problems, card: card, byField: map[string][]rule{}}
-	for i, raw := range o.List("rules", maxRules) {
+	for i, raw := range o.List("rules", MaxRules) {
 		c.rule(encode.ReadObject(raw, o.ItemPath("rules", i), problems))
 	}
-	for i, raw := range o.List("bins", maxRules) {
+	for i, raw := range o.List("bins", MaxRules) {
 		c.bins(encode.ReadObject(raw, o.ItemPath("bins", i), problems))
 	}
-	if n := len(card.names); n > maxRules {
-		problems.Addf("config", "must have at most %d rules and bins, got %d", maxRules, n)
+	if n := len(card.names); n > MaxRules {
+		problems.Addf("config", "must have at most %d rules and bins, got %d", MaxRules, n)
 	}
 	for name, rules := range c.byField {
 		card.fields = append(card.fields, newFieldRules(name, rules))
@@ -78,7 +80,7 @@ func (c *compiler) required(o encode.Object, key string) string {
 		c.problems.Addf(o.Path(key), "is missing")
 		return ""
 	}
-	text := o.Text(key, "?", maxText) // "?" only where a problem was noted
+	text := o.Text(key, "?", MaxText) // "?" only where a problem was noted
 	if text == "" {
 		c.problems.Addf(o.Path(key), `must be a name, got ""`)
 	}
@@ -96,7 +98,7 @@ func (c *compiler) points(o encode.Object) float64 {
 func (c *compiler) rule(o encode.Object) {
 	field := c.required(o, "field")
 	r := rule{points: c.points(o)}
-	o.Text("description", "", 10*maxText) // for people; only its type matters here
+	o.Text("description", "", 10*MaxText) // for people; only its type matters here
 	if !o.Has("operator") {
 		c.problems.Addf(o.Path("operator"), "is missing")
 		return
@@ -117,8 +119,11 @@ func (c *compiler) rule(o encode.Object) {
 	case opLt, opLte:
 		r.high = o.Float("value", 0, -math.MaxFloat64, math.MaxFloat64)
 	case opContains, opStartsWith:
-		r.text = o.Text("value", "", maxText)
+		r.text = o.Text("value", "", MaxText)
 	case opIn, opNotIn:
+		if r.values = validOperands(raw); r.values != nil {
+			break
+		}
 		items := o.List("value", maxValues)
 		if items != nil && len(items) == 0 {
 			c.problems.Addf(o.Path("value"), "must have at least one value, got an empty array")
@@ -129,7 +134,46 @@ func (c *compiler) rule(o encode.Object) {
 	default:
 		r.values = []operand{c.operand(o.Path("value"), raw)}
 	}
-	c.add(field, o.Text("id", field+" "+name+" "+encode.Excerpt(raw), maxText), r)
+	c.add(field, o.Text("id", field+" "+name+" "+encode.Excerpt(raw), MaxText), r)
+}
+
+// validOperands reads a list far faster than compiler.operand: a card can have a million values, and
+// is compiled while the log waits. It returns nil if the list may have a problem.
+func validOperands(raw json.RawMessage) []operand {
+	if raw[0] != '[' || jsontext.Check(raw) != nil {
+		return nil
+	}
+	values := make([]operand, 0, maxValues) // on the stack
+	var c jsontext.Cursor
+	c.Reset(raw)
+	for c.Open(); c.More(); {
+		var v operand
+		switch c.Kind() {
+		case '[', '{', 'n':
+			return nil
+		case '"':
+			v = operand{textual: true, text: strings.Clone(c.Text())}
+		case 't', 'f':
+			v = boolOperand(c.Skip()[0] == 't')
+		default:
+			if v.num, v.numeric = c.Number(); !v.numeric {
+				return nil
+			}
+		}
+		if len(v.text) > MaxText || len(values) == maxValues {
+			return nil
+		}
+		values = append(values, v)
+	}
+	return append([]operand(nil), values...)
+}
+
+func boolOperand(v bool) operand {
+	o := operand{numeric: true, textual: true, text: strconv.FormatBool(v)}
+	if v {
+		o.num = 1
+	}
+	return o
 }
 
 // operand reads a value to be equal to.
@@ -138,18 +182,14 @@ func (c *compiler) operand(path string, raw json.RawMessage) operand {
 	if err := json.Unmarshal(raw, &v); err == nil {
 		switch v := v.(type) {
 		case string:
-			if len(v) > maxText {
-				c.problems.Addf(path, "must have at most %d bytes, got %d", maxText, len(v))
+			if len(v) > MaxText {
+				c.problems.Addf(path, "must have at most %d bytes, got %d", MaxText, len(v))
 			}
 			return operand{textual: true, text: v}
 		case float64:
 			return operand{numeric: true, num: v}
 		case bool:
-			o := operand{numeric: true, textual: true, text: strconv.FormatBool(v)}
-			if v {
-				o.num = 1
-			}
-			return o
+			return boolOperand(v)
 		}
 	}
 	c.problems.Addf(path, "must be a string, a number or a boolean, got %s", encode.Excerpt(raw))
@@ -160,7 +200,7 @@ func (c *compiler) operand(path string, raw json.RawMessage) operand {
 // rule of its own; where bins overlap, all that apply count.
 func (c *compiler) bins(o encode.Object) {
 	field := c.required(o, "field")
-	items := o.List("bins", maxRules)
+	items := o.List("bins", MaxRules)
 	if len(items) == 0 {
 		c.problems.Addf(o.Path("bins"), "must have at least one bin, got none")
 	}

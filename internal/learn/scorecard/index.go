@@ -51,7 +51,7 @@ func (f *fieldRules) find(values []decision.Field, equal *ruleSet) {
 }
 
 // ruleSet has a bit for each rule of a field.
-type ruleSet [(maxRules + 63) / 64]uint64
+type ruleSet [(MaxRules + 63) / 64]uint64
 
 func (s *ruleSet) add(r int)      { s[r>>6] |= 1 << (r & 63) }
 func (s *ruleSet) has(r int) bool { return s[r>>6]>>(r&63)&1 != 0 }

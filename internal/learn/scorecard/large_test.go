@@ -5,8 +5,10 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
 )
 
@@ -67,4 +69,33 @@ func TestCost(t *testing.T) {
 	if got := cost(0, 200); got < 50*200 {
 		t.Errorf("equal lists and 200 values: got %d steps, want one for each operand at least", got)
 	}
+}
+
+// A card is compiled while the log waits.
+func TestListsOfNumbersTakeFewAllocations(t *testing.T) {
+	config := `{"rules":[{"field":"x","operator":"in","value":[` + strings.Repeat("7,", maxValues-1) + `7],"points":1}]}`
+	if got := testing.AllocsPerRun(3, func() { newCard(t, config) }); got > maxValues/5 {
+		t.Errorf("got %v allocations for %d values, want at most %d", got, maxValues, maxValues/5)
+	}
+}
+
+// Nodes of different builds must make the same card.
+func FuzzValidOperands(f *testing.F) {
+	for _, seed := range []string{`[1, -0.5 ,1e3,"a\u00e4\n",true,false]`, `[]`, `[null]`, `[1e999]`, `["\ud800"]`, `[[1]]`, `[0.1234567890123456789]`} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, raw []byte) {
+		var items []json.RawMessage
+		if json.Unmarshal(raw, &items) != nil {
+			return
+		}
+		c := compiler{problems: &decision.Problems{}}
+		var want []operand
+		for _, item := range items {
+			want = append(want, c.operand("value", item))
+		}
+		if got := validOperands(raw); got != nil && (len(got) == 0 || c.problems.Err() != nil || !slices.Equal(got, want)) {
+			t.Errorf("validOperands(%s) = %v, want %v, %v", raw, got, want, c.problems.Err())
+		}
+	})
 }

@@ -267,7 +267,7 @@ func TestNewRefuses(t *testing.T) {
 			t.Errorf("New(%s) = %v, want a problem at %s first", c.config, err, c.path)
 		}
 	}
-	many := `{"rules":[` + strings.Repeat(`{"field":"x","operator":"eq","value":1,"points":1},`, maxRules) + `{}]}`
+	many := `{"rules":[` + strings.Repeat(`{"field":"x","operator":"eq","value":1,"points":1},`, MaxRules) + `{}]}`
 	if _, err := New(learn.Spec{Config: json.RawMessage(many)}, nil); err == nil {
 		t.Error("New with too many rules succeeded")
 	}

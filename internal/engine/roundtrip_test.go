@@ -164,6 +164,23 @@ func TestPMMLDeclaresBooleans(t *testing.T) {
 	}
 }
 
+func TestPMMLCountsWhileItIsWritten(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	m := n.model("m", decision.Scorecard, "config", `{"rules":[{"field":"`+strings.Repeat("f", 900)+`","operator":"in","value":[`+strings.Repeat("1,", 999)+`1],"points":1}]}`)
+	const room = 100_000
+	largest := 0
+	_, err := n.Registry.ExportModel(n.ctx, n.tenant, m.ID, registry.FormatPMML, registry.ExportOptions{Reserve: func(bytes int) error {
+		if largest = bytes; bytes > room {
+			return decision.Errorf(decision.KindTooLarge, "no room")
+		}
+		return nil
+	}})
+	if decision.KindOf(err) != decision.KindTooLarge || largest > 2*room {
+		t.Errorf("ExportModel() = %v after %d bytes, want a refusal soon after %d", err, largest, room)
+	}
+}
+
 // expected is the score of a model; of one that explores, that without exploring.
 func (n *node) expected(id string, row decision.Row) float64 {
 	n.t.Helper()

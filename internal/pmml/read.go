@@ -25,9 +25,10 @@ type Model struct {
 
 // Bounds of a document.
 const (
-	maxDepth = 100       // of nested elements
-	maxAttrs = 100       // of one element: they are searched one by one
-	maxParts = 1_000_000 // tags and attributes: 200,000 predictors; each takes up to 400 bytes of memory
+	maxDepth  = 100       // of nested elements
+	maxAttrs  = 100       // of one element: they are searched one by one
+	maxDigits = 400       // of a number: that of a field is read for each predictor
+	maxParts  = 1_000_000 // tags and attributes: 200,000 predictors; each takes up to 400 bytes of memory
 )
 
 // otherwise is what to do with a model that cannot be read.
@@ -166,7 +167,7 @@ func (d *reading) refuse(n *node, format string, args ...any) {
 	path := "model." + n.name()
 	for _, attribute := range []string{"name", "field"} {
 		if v := n.attr(attribute); v != "" {
-			path += "[" + v + "]"
+			path += fmt.Sprintf("[%.255s]", v)
 			break
 		}
 	}
@@ -186,6 +187,10 @@ func (d *reading) refuseAll(n *node, names ...string) {
 func (d *reading) number(n *node, attribute string, absent float64) float64 {
 	text := n.attr(attribute)
 	if text == "" {
+		return absent
+	}
+	if len(text) > maxDigits {
+		d.refuse(n, "%s: must be a number of at most %d characters, got %d", attribute, maxDigits, len(text))
 		return absent
 	}
 	v, err := strconv.ParseFloat(strings.TrimSpace(text), 64)

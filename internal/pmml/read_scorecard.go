@@ -75,7 +75,17 @@ func (d *reading) scorecard(n *node) json.RawMessage {
 	if c.MinScore >= c.MaxScore {
 		c.MaxScore = c.MinScore + 1
 	}
+	if len(c.Rules) > scorecard.MaxRules || slices.ContainsFunc(c.Rules, cardRule.tooLong) {
+		d.refuse(n, "must have at most %d rules, with names and values of at most %d bytes", scorecard.MaxRules, scorecard.MaxText)
+		return nil
+	}
 	return d.marshal(n, c)
+}
+
+// tooLong checks the texts that rules can share: JSON has a copy for each rule.
+func (r cardRule) tooLong() bool {
+	value, _ := r.Value.(string)
+	return max(len(r.ID), len(r.Field), len(value)) > scorecard.MaxText
 }
 
 // limits reads the limits of the points and the way to the score from the output fields

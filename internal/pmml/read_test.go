@@ -200,6 +200,35 @@ func TestTextInPiecesTakesLinearMemory(t *testing.T) {
 	}
 }
 
+// A long text that many elements refer to is not copied or read for each of them.
+func TestLongTextsAreNotRepeated(t *testing.T) {
+	long := strings.Repeat("0", 50_000)
+	card := func(before, name, predicate string) string {
+		return `<Scorecard>` + before + `<Characteristics><Characteristic name="` + name + `"><Attribute partialScore="1">` +
+			strings.Repeat(predicate, 900) + `</Attribute></Characteristic></Characteristics></Scorecard>`
+	}
+	derived := `<LocalTransformations><DerivedField name="d"><Apply function="matches" mapMissingTo="false"><FieldRef field="x"/><Constant>` +
+		long + `</Constant></Apply></DerivedField></LocalTransformations>`
+	const equal = `<SimplePredicate field="x" operator="equal" value="1"/>`
+	for name, model := range map[string]string{
+		"name":              card("", long, equal),
+		"name in a problem": card("", long, `<False/>`),
+		"rules":             card("", long[:1000], equal+equal),
+		"pattern":           card(derived, "n", `<SimplePredicate field="d" operator="equal" value="true"/>`),
+		"number": `<RegressionModel functionName="regression" normalizationMethod="logit"><MiningSchema><MiningField name="x" missingValueReplacement="` +
+			long + `"/></MiningSchema><RegressionTable>` + strings.Repeat(`<NumericPredictor name="x"/>`, 900) + `</RegressionTable></RegressionModel>`,
+	} {
+		document := `<PMML xmlns="http://www.dmg.org/PMML-4_4"><DataDictionary><DataField name="x" dataType="double"/></DataDictionary>` + model + `</PMML>`
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := Read([]byte(document))
+		runtime.ReadMemStats(&after)
+		if got, most := after.TotalAlloc-before.TotalAlloc, uint64(100*len(document)); err == nil || got > most {
+			t.Errorf("%s: Read() = %.200v with %d bytes of memory, want a refusal with at most %d", name, err, got, most)
+		}
+	}
+}
+
 func FuzzRead(f *testing.F) {
 	for _, c := range cases(f) {
 		f.Add(string(export(f, c.Meta, c.view(f))))

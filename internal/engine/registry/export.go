@@ -16,7 +16,7 @@ import (
 type ExportOptions struct {
 	Newest  *int   // only so many versions
 	Version uint64 // only this version
-	// Reserve gets the size of the export each time it grows by a state. Its error ends the export.
+	// Reserve gets the size of the export while it grows. Its error ends the export.
 	Reserve func(bytes int) error
 }
 
@@ -85,6 +85,20 @@ func (x *exportParts) add(parts ...[]byte) {
 	}
 }
 
+// Write adds a copy of p.
+func (x *exportParts) Write(p []byte) (int, error) {
+	x.add(slices.Clone(p))
+	return len(p), x.check(0)
+}
+
+// check reports whether there is room for what was added, and so many bytes more.
+func (x *exportParts) check(more int) error {
+	if x.reserve == nil {
+		return nil
+	}
+	return x.reserve(x.size + more)
+}
+
 // open adds an object with a modelState as its last member, and without its closing brace.
 func (x *exportParts) open(v any, state json.RawMessage) error {
 	object, err := json.Marshal(v)
@@ -95,10 +109,7 @@ func (x *exportParts) open(v any, state json.RawMessage) error {
 		state = json.RawMessage("null")
 	}
 	x.add(object[:len(object)-1], []byte(`,"modelState":`), state)
-	if x.reserve == nil {
-		return nil
-	}
-	return x.reserve(x.size + len(`,"versions":[]}`)) // what may follow without another state
+	return x.check(len(`,"versions":[]}`)) // what may follow without another state
 }
 
 // versionState reads the state of a version in the API's shape. A version

@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -87,14 +86,14 @@ func (s *Registry) ExportModel(ctx context.Context, tenant, id string, format Fo
 		}
 		return exportLightGBM(mr.Record(), state, format)
 	case FormatPMML:
-		return s.exportPMML(mr)
+		return s.exportPMML(mr, o)
 	}
 	return Document{}, decision.Invalid("format", "must be %s, %s, %s or %s, got %.40q",
 		FormatPraetor, FormatLightGBMText, FormatLightGBMJSON, FormatPMML, string(format))
 }
 
 // exportPMML returns what scores as PMML.
-func (s *Registry) exportPMML(mr *machine.Model) (Document, error) {
+func (s *Registry) exportPMML(mr *machine.Model, o ExportOptions) (Document, error) {
 	m := &mr.Record().Model
 	p := mr.Actor.Published()
 	if p.Fault != nil {
@@ -104,9 +103,12 @@ func (s *Registry) exportPMML(mr *machine.Model) (Document, error) {
 	if err != nil {
 		return Document{}, err
 	}
-	var b bytes.Buffer
-	err = pmml.Write(&b, pmml.Meta{ModelKey: m.Key, Name: m.Name, Version: m.Version, Timestamp: m.UpdatedAt.String(), Sent: sent}, p.View)
-	return Document{mediaXML, b.Bytes()}, err
+	out := exportParts{reserve: o.Reserve}
+	err = pmml.Write(&out, pmml.Meta{ModelKey: m.Key, Name: m.Name, Version: m.Version, Timestamp: m.UpdatedAt.String(), Sent: sent}, p.View)
+	if err != nil {
+		return Document{}, err
+	}
+	return Document{mediaXML, slices.Concat(out.parts...)}, nil
 }
 
 // sentFields returns the fields of the newest outcomes, except those of other families.
@@ -224,6 +226,9 @@ func (s *Registry) importPMML(ctx context.Context, w core.Write, in Import) (*ca
 	f.ModelType, f.ModelState = &m.Type, m.State
 	if m.Config != nil {
 		f.Config = m.Config
+	}
+	if err := s.checkSettings(catalogue.With(&catalogue.Model{}, &f), in.MaxBody); err != nil {
+		return nil, core.Receipt{}, err
 	}
 	if f.Key == nil && m.Key != "" {
 		f.Key = &m.Key

@@ -2,6 +2,8 @@ package httpapi
 
 import (
 	"fmt"
+	"io"
+	"net"
 	"runtime"
 	"strings"
 	"testing"
@@ -166,5 +168,85 @@ func (a *realServer) wantTurn(t *testing.T, small, large func() int) {
 	<-working
 	if got := <-status; got != 200 {
 		t.Errorf("in its turn: got %d, want 200", got)
+	}
+}
+
+// chains returns the import of a model whose trees are as deep as they have splits.
+func chains(key string, trees, depth int) string {
+	var left, right, features string
+	for i := range depth {
+		left, right, features = left+fmt.Sprint(2*i+1, ",-1,"), right+fmt.Sprint(2*i+2, ",-1,"), features+fmt.Sprint(i, ",0,")
+	}
+	tree := fmt.Sprintf(`{"left_children":[%s-1],"right_children":[%s-1],"split_indices":[%s0],"split_conditions":[%s0],"default_left":[%s0]}`,
+		left, right, features, strings.Repeat("1,", 2*depth), strings.Repeat("0,", 2*depth))
+	return `{"format":"xgboost_json","key":"` + key + `","name":"m","model":{"learner":{"feature_names":[` + numbered(depth, `"f%d"`) +
+		`],"learner_model_param":{"base_score":"0.5"},"objective":{"name":"binary:logistic"},"gradient_booster":{"name":"gbtree","model":{"trees":[` +
+		strings.Repeat(tree+",", trees-1) + tree + `]}}}}}`
+}
+
+// The answers are small, but each takes much time or memory.
+func TestCostlyExplanationsTakeATurn(t *testing.T) {
+	const model = "/api/v1/algorithm-models/m/"
+	offers := func(n int) string { return `{"offers":[` + numbered(n, `{"id":"o%d"}`) + `]}` }
+	for _, c := range []struct {
+		route, body  string
+		trees, depth int
+	}{
+		{"score", `{}`, 2, 200},
+		{"score-batch", `{"rows":[{}]}`, 2, 200},
+		{"score-offer-set", offers(5), 15, 100},
+	} {
+		t.Run(c.route, func(t *testing.T) {
+			a := startAPI(t)
+			a.must(201, post, "/api/v1/algorithm-models/import", a.admin, chains("m", c.trees, c.depth))
+			score := func(explain string) func() int {
+				return func() int { return a.testServer.do(post, model+c.route+"?explain="+explain, a.service, c.body).status }
+			}
+			a.wantTurn(t, score("false"), score("true"))
+			if !t.Failed() {
+				a.must(413, post, model+"score-offer-set?explain=true", a.service, offers(maxOffers))
+			}
+		})
+	}
+}
+
+func TestATenantHasOneReportInTheQueue(t *testing.T) {
+	a := startAPI(t)
+	path := "/api/v1/algorithm-models/" + a.create(`{"key":"m","name":"m","modelType":"logistic_regression"}`) + "/predictors"
+	p, _ := a.Server.gate.Authenticate([]byte(a.admin))
+	tenant := senderOf(&p).tenant
+	working := a.reportTurns.count(tenant, 1)
+	working <- struct{}{}
+	status := make(chan int, 1)
+	go func() { status <- a.testServer.do(get, path, a.admin, "").status }()
+	waitFor(t, func() bool {
+		a.reportTurns.mu.Lock()
+		defer a.reportTurns.mu.Unlock()
+		return a.reportTurns.tenants[tenant].requests > 1 || len(status) > 0
+	})
+	if len(status) > 0 {
+		t.Error("a second report did not wait for the first")
+	}
+	<-working
+	if got := <-status; got != 200 {
+		t.Errorf("in its turn: got %d, want 200", got)
+	}
+}
+
+func TestABodyThatIsCutOffIsRefused(t *testing.T) {
+	a := startAPI(t)
+	c, err := net.Dial("tcp", a.addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	half := strings.Repeat(`{"customerId":"c","offerId":"o","outcome":"accept"}`+"\n", 250)
+	fmt.Fprintf(c, "POST /api/v1/respond/bulk HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
+		a.service, mediaNDJSON, 2*len(half), half)
+	if err := c.(*net.TCPConn).CloseWrite(); err != nil {
+		t.Fatal(err)
+	}
+	if answer, _ := io.ReadAll(c); !strings.Contains(string(answer), "ended early") {
+		t.Errorf("got %.600s, want that the body ended early", answer)
 	}
 }

@@ -25,7 +25,8 @@ const (
 // that is not permitted.
 type bodyReader struct {
 	r      io.Reader
-	length int  // announced; -1: not
+	length int // announced; -1: not
+	read   int
 	done   bool // all of it was read
 	broken bool // reading failed; there is no sense in going on
 
@@ -46,6 +47,9 @@ func (b *bodyReader) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	n, err := b.r.Read(p)
+	if b.read += n; err == io.EOF && b.read < b.length { // fasthttp takes the end of the connection for that of the body
+		err = io.ErrUnexpectedEOF
+	}
 	switch {
 	case err == io.EOF:
 		b.done = true

@@ -135,9 +135,9 @@ func (rq *request) batchRow() {
 }
 
 // appendBatchScore scores the row in the score memory, at a time, appends its result and counts the
-// results. A bandit with many arms takes a turn for it.
+// results. Many arms of a bandit, and a costly explanation, take a turn.
 func (rq *request) appendBatchScore(dst []byte, batch *scoring.Batch, index int, at engine.Moment) ([]byte, error) {
-	if batch.ArmBytes(&rq.score.request) <= keepBytes {
+	if !batch.Large(&rq.score.request, keepBytes) {
 		dst = rq.appendRowScore(dst, batch, index, at)
 		return dst, rq.reserveResults(dst)
 	}

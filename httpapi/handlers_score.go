@@ -53,7 +53,7 @@ func (s *Server) answerScore(rq *request) error {
 	return nil
 }
 
-// inTurnIfLarge calls handle, which scores. If that takes more than keepBytes, it starts again in a turn.
+// inTurnIfLarge calls handle, which scores. If that takes more than keepBytes, or long to explain, it starts again in a turn.
 func (rq *request) inTurnIfLarge(handle handler) error {
 	rq.score.request.MaxExplained = keepBytes
 	if err := handle(rq); !errors.Is(err, scoring.ErrAnswerTooLarge) {

@@ -72,7 +72,9 @@ func (s *Server) modelPredictors(rq *request) error {
 		}
 		*v = n
 	}
-	return rq.answer(s.engine.Training.Predictors(rq.ctx, rq.tenant(), rq.param(), o))
+	return rq.inTurn(s.reportTurns, func(rq *request) error {
+		return rq.answer(s.engine.Training.Predictors(rq.ctx, rq.tenant(), rq.param(), o))
+	})
 }
 
 func (s *Server) importModel(rq *request) error {

@@ -58,6 +58,7 @@ type Server struct {
 	answers      *bodyBudget
 	stateTurns   *turns
 	rebuildTurns *turns
+	reportTurns  *turns
 	turns        *turns
 	tls          *tls.Config         // nil: none
 	certificates *certificate.Source // nil: none
@@ -162,7 +163,7 @@ func newServer(cfg Config, g gate, log zerolog.Logger, reg *prometheus.Registry)
 	}
 	s := &Server{
 		cfg: cfg, log: log, gatherer: reg, metrics: m, load: newLoad(m.seconds), bodies: bodies, now: time.Now,
-		answers: answers, turns: newReadTurns(cfg.BodyMemory), stateTurns: newStateTurns(cfg.BodyMemory), rebuildTurns: newRebuildTurns(),
+		answers: answers, turns: newReadTurns(cfg.BodyMemory), stateTurns: newStateTurns(cfg.BodyMemory), rebuildTurns: newRebuildTurns(), reportTurns: newReportTurns(),
 		limiters: make(map[Class]*limiter), drained: make(chan struct{}),
 		streams: newEventStreams(cfg.MaxEventStreams), recheck: time.Second,
 		strangers: log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),

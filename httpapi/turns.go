@@ -59,6 +59,11 @@ func newRebuildTurns() *turns {
 	return newTurns(math.MaxInt32, 1, rejectStates, "other changes of this tenant's models")
 }
 
+// newReportTurns returns turns in which a tenant's report waits for at most one of each other tenant.
+func newReportTurns() *turns {
+	return newTurns(1, 1, rejectBusy, "other reports of predictors")
+}
+
 // count adds n to the requests of a tenant and returns its turns.
 func (t *turns) count(tenant uint64, n int) chan struct{} {
 	t.mu.Lock()

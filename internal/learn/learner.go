@@ -56,6 +56,12 @@ type CostView interface {
 	Cost(values, text int) int64
 }
 
+// ExplanationCostView is a view whose explanations can take far more than its scores.
+type ExplanationCostView interface {
+	// ExplanationCost estimates the steps of one explanation, as CostView does, and its scratch memory.
+	ExplanationCost() (steps int64, bytes int)
+}
+
 // ArmLister is a view that knows offers one by one.
 type ArmLister interface {
 	// Arms returns the known offers' ids in ascending order; not to be changed by

@@ -40,6 +40,7 @@ type Request struct {
 	Valued bool    // the offers have values: their rank is by score × value
 	// MaxExplained bounds the bytes of a ranking's explanations, or of the arms of a score; 0 is MaxAnswer
 	// for a ranking, and no bound for a score. Beyond it the error is ErrAnswerTooLarge, and there is no decision.
+	// With a bound, explanations that take long have that error too.
 	MaxExplained int
 }
 

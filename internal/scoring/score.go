@@ -118,6 +118,31 @@ func (m *Model) armBytes(req *Request) int {
 	return 0
 }
 
+// Bounds of the explanations of one request, in the steps of learn.CostView.
+const (
+	manySteps = 1 << 24
+	maxSteps  = 1 << 32
+)
+
+// explanationCost returns what an explanation takes, if the request asks for one.
+func (m *Model) explanationCost(req *Request) (steps int64, bytes int) {
+	if view, ok := m.View.(learn.ExplanationCostView); ok && req.Explain {
+		return view.ExplanationCost()
+	}
+	return 0, 0
+}
+
+// costly reports whether the explanations of n offers take many steps, or more memory than most.
+func (m *Model) costly(req *Request, n, most int) bool {
+	steps, bytes := m.explanationCost(req)
+	return steps*int64(n) > manySteps || bytes > most
+}
+
+// large reports whether one score is costly, or its arms take more memory than most.
+func (m *Model) large(req *Request, most int) bool {
+	return m.armBytes(req) > most || m.costly(req, 1, most)
+}
+
 // bandit reports whether the model chooses among arms.
 func (m *Model) bandit() bool {
 	_, ok := m.View.(learn.ArmView)

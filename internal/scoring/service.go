@@ -73,7 +73,7 @@ func (s *Service) Score(ctx context.Context, req *Request, a *Answer) error {
 	if err := s.find(req, a); err != nil {
 		return err
 	}
-	if req.MaxExplained > 0 && a.target.armBytes(req) > req.MaxExplained {
+	if req.MaxExplained > 0 && a.target.large(req, req.MaxExplained) {
 		return ErrAnswerTooLarge
 	}
 	if req.DryRun {
@@ -92,6 +92,12 @@ func (s *Service) Score(ctx context.Context, req *Request, a *Answer) error {
 func (s *Service) Rank(ctx context.Context, req *Request, a *Answer) error {
 	if err := s.find(req, a); err != nil {
 		return err
+	}
+	if steps, _ := a.target.explanationCost(req); steps*int64(len(req.Offers)) > maxSteps {
+		return decision.Errorf(decision.KindTooLarge, "explanations of this model take too long for %d offers; ask for at most %d, or without explanations", len(req.Offers), maxSteps/steps)
+	}
+	if req.MaxExplained > 0 && a.target.costly(req, len(req.Offers), req.MaxExplained) {
+		return ErrAnswerTooLarge
 	}
 	s.rank(ctx, req, a)
 	if a.room < 0 {
@@ -136,8 +142,8 @@ func (b *Batch) Score(ctx context.Context, req *Request, a *Answer) {
 	b.service.answer(ctx, decisionlog.RouteBatch, b.served, req, a)
 }
 
-// ArmBytes returns about how much memory the score of a row takes for a bandit's arms.
-func (b *Batch) ArmBytes(req *Request) int { return b.model.armBytes(req) }
+// Large reports whether the score of a row takes long to explain, or more than most bytes of memory.
+func (b *Batch) Large(req *Request, most int) bool { return b.model.large(req, most) }
 
 // ID returns the id of the model that scores.
 func (b *Batch) ID() string { return b.model.ID }

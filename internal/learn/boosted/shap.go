@@ -113,11 +113,19 @@ func (e *explainer) addTree(f *forest, counts []float64, root, end int) {
 	e.base += mean
 }
 
+// elements returns the length of explanation.path. A path of n elements is the copy of its parent's n−1 and one more.
+func (e *explainer) elements() int { return (e.depth + 1) * (e.depth + 2) / 2 }
+
+// ExplanationCost implements learn.ExplanationCostView.
+func (f *forest) ExplanationCost() (steps int64, bytes int) {
+	const elementBytes = 24
+	return int64(f.explains.steps), elementBytes * f.explains.elements()
+}
+
 // explain appends the contribution of every field that some split uses.
 func (e *explainer) explain(f *forest, s *explanation, columns []float64, dst []learn.Explanation) []learn.Explanation {
 	if s.path == nil {
-		// A path of n elements is the copy of its parent's n−1 and one more.
-		s.path = make([]element, (e.depth+1)*(e.depth+2)/2)
+		s.path = make([]element, e.elements())
 		s.contributions = make([]float64, len(e.field))
 		s.sums = make([]float64, len(e.fields))
 	}

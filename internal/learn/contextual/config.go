@@ -41,10 +41,12 @@ type constants struct {
 
 	discount float64 // forgetting per unit of information: no row ever holds more than 1/discount
 	gapShare float64 // an offer has a gap where a category has less than this part of its usual share
+
+	neglectShare float64 // an offer is neglected where it has less than this part of an equal share
 }
 
 var tuned = constants{
 	alpha: 1.2, offers: 0.25, attributes: 0.5, most: 1.25,
 	kappa: 40, shared: 0.5, total: 0.7, common: 0.2, hat: 0.08, whole: 3, strength: 3, hatStrength: 1, discount: 0.002,
-	gapShare: 0.25,
+	gapShare: 0.25, neglectShare: 0.5,
 }

@@ -154,7 +154,8 @@ func TestRegretOfGaps(t *testing.T) {
 	}
 	const runs = 200
 	shares := [2]float64{0, tuned.gapShare}
-	defer func() { tuned.gapShare = shares[1] }()
+	defer func(before constants) { tuned = before }(tuned)
+	tuned.neglectShare = 0 // the table shows the gaps alone
 	for _, m := range takeovers {
 		t.Run(m.name, func(t *testing.T) {
 			var regret [2]float64

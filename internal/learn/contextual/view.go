@@ -19,6 +19,7 @@ type view struct {
 	offers           *table
 	prior            [][]float64 // prior.variance
 	alpha            float64     // share of the standard deviation that is drawn
+	dueShare         float64     // of all information; an offer with less is neglected
 	trialShare       float64     // of the decisions, at most
 }
 
@@ -50,6 +51,7 @@ func (l *Learner) Publish() learn.View {
 		return l.view
 	}
 	v := &view{offers: l.offers, rows: make([]*rowView, len(l.rows)), alpha: l.alpha()}
+	v.dueShare = tuned.neglectShare / float64(max(l.offers.Len(), 1))
 	v.trialShare = trialShare * min(l.config.exploration, 1)
 	if l.view != nil {
 		copy(v.rows, l.view.rows)
@@ -163,7 +165,7 @@ func (v *view) offer(s *scratch, id string, attributes decision.Row) normal {
 	s.traits = v.traits.encode(attributes, s.traits[:0])
 	own := v.row(id)
 	z, variance := own.score(s.short, v.prior[groupOffer])
-	variance += own.gap(s.categories, v.prior[groupOffer])
+	variance += max(own.gap(s.categories, v.prior[groupOffer]), v.neglect(own, s.categories))
 	for _, t := range s.traits {
 		k := &s.known[t.at]
 		if !k.done {

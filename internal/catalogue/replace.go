@@ -41,7 +41,7 @@ func (f *ModelFields) replaces(old *Model) bool {
 	var was, is map[string]any
 	switch old.ModelType {
 	case decision.Scorecard, decision.ExternalEndpoint:
-		if json.Unmarshal(old.Config, &was) != nil || json.Unmarshal(f.Config, &is) != nil {
+		if json.Unmarshal(f.Config, &is) != nil || json.Unmarshal(old.Config, &was) != nil {
 			return false // the update has no config
 		}
 	default:

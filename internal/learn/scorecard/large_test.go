@@ -79,6 +79,18 @@ func TestListsOfNumbersTakeFewAllocations(t *testing.T) {
 	}
 }
 
+func TestALargeCardIsCompiledOnce(t *testing.T) {
+	padding := strings.Repeat(" ", sharedFrom)
+	if config := `{"baseScore":1` + padding + `}`; newCard(t, config) != newCard(t, strings.Clone(config)) || newCard(t, config) == newCard(t, `{"baseScore":2`+padding+`}`) {
+		t.Error("want the same card for the same config, and only then")
+	}
+	for range 2 {
+		if _, err := New(learn.Spec{Config: []byte(`{"baseScore":"x"` + padding + `}`)}, nil); err == nil {
+			t.Error("a config that is not valid was taken")
+		}
+	}
+}
+
 // Nodes of different builds must make the same card.
 func FuzzValidOperands(f *testing.F) {
 	for _, seed := range []string{`[1, -0.5 ,1e3,"a\u00e4\n",true,false]`, `[]`, `[null]`, `[1e999]`, `["\ud800"]`, `[[1]]`, `[0.1234567890123456789]`} {

@@ -42,7 +42,7 @@ type Scorecard struct {
 // that is not empty is refused.
 func New(spec learn.Spec, state json.RawMessage) (learn.Learner, error) {
 	var problems decision.Problems
-	card := compile(spec.Config, &problems)
+	card := compileShared(spec.Config, &problems)
 	if given := encode.ReadObject(state, "modelState", &problems); len(given.Keys()) > 0 {
 		problems.Addf("modelState", "must be none, got %s: a scorecard is all in its config", encode.Excerpt(state))
 	}

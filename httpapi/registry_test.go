@@ -12,6 +12,7 @@ import (
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/guard"
 )
 
 // stand brings a model to a status.
@@ -93,7 +94,7 @@ func TestRegistryRoutes(t *testing.T) {
 
 	// The guard.
 	path = "/api/v1/models/" + old + "/registry"
-	r = wantReason(catalogue.ReasonRollbackGuard, `{"status":"champion","metricsSnapshot":{"auc":0.5925,"psi.age":0.3,"errorRate":0.02}}`)
+	r = wantReason(guard.Reason, `{"status":"champion","metricsSnapshot":{"auc":0.5925,"psi.age":0.3,"errorRate":0.02}}`)
 	if want := `,"rollbackGuardBreaches":[{"signal":"auc","value":0.25,"threshold":0.05},{"signal":"psi.age","value":0.3,"threshold":0.25}]}`; !strings.HasSuffix(strings.TrimSpace(string(r.body)), want) {
 		t.Errorf("got %s, want it to end with %s", r.body, want)
 	}
@@ -101,7 +102,7 @@ func TestRegistryRoutes(t *testing.T) {
 	if entry.Registry.Status != "challenger" {
 		t.Errorf("after a refusal the model is %s, want challenger", entry.Registry.Status)
 	}
-	wantReason(catalogue.ReasonRollbackGuard, `{"status":"champion","metricsSnapshot":{"auc":0.78},"rollbackThresholds":{"maxAucDrop":0.01}}`)
+	wantReason(guard.Reason, `{"status":"champion","metricsSnapshot":{"auc":0.78},"rollbackThresholds":{"maxAucDrop":0.01}}`)
 	r = a.must(200, post, path, a.admin, `{"status":"champion","metricsSnapshot":{"auc":0.5925},"bypassRollbackGuard":true}`)
 	var status struct {
 		DemotedChampionID     string

@@ -31,7 +31,7 @@ var may = map[string][]string{
 	"internal/stored":       {"internal/intern", "internal/jsontext"},
 	"internal/learn":        {"internal/decision", "internal/wire"},
 	"internal/learn/":       {"internal/decision", "internal/intern", "internal/jsontext", "internal/wire", "internal/learn", "internal/learn/"},
-	"internal/catalogue":    {"internal/audit", "internal/decision", "internal/experiment", "internal/stored", "internal/wire"},
+	"internal/catalogue":    {"internal/guard", "internal/audit", "internal/decision", "internal/experiment", "internal/stored", "internal/wire"},
 	"internal/command":      {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/offers", "internal/optimization", "internal/stored", "internal/wire"},
 	"internal/history":      {"internal/command", "internal/decision", "internal/summaries", "internal/wire"},
 	"internal/summaries":    {"internal/decision", "internal/wire"},
@@ -43,6 +43,7 @@ var may = map[string][]string{
 	"internal/simulator": {"internal/decision"},
 	// Pure rules about models; the engine applies them.
 	"internal/evidence":    {"internal/decision", "internal/learn", "internal/learn/arms", "internal/learn/encode", "internal/wire"},
+	"internal/guard":       {"internal/decision"},
 	"internal/daycheck":    {},
 	"internal/experiment":  {"internal/daycheck", "internal/decision", "internal/learn", "internal/learn/encode", "internal/wire"},
 	"internal/evolve":      {"internal/decision", "internal/learn/encode"},
@@ -108,11 +109,11 @@ var may = map[string][]string{
 	"internal/engine/lakes":      {"internal/catalogue", "internal/command", "internal/decision", "internal/decisionlog", "internal/engine/core", "internal/lakefile", "internal/objectstore", "internal/part", "internal/part/lake"},
 	"internal/engine/warehouses": {"internal/attribution", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/machine", "internal/optimization", "internal/warehouse", "internal/warehouse/"},
 	"internal/engine/registry": {
-		"internal/jsontext", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/evidence", "internal/learn", "internal/learn/boosted", "internal/learn/types",
+		"internal/guard", "internal/jsontext", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/evidence", "internal/learn", "internal/learn/boosted", "internal/learn/types",
 		"internal/history", "internal/machine", "internal/modelconfig", "internal/pmml",
 	},
 	"internal/engine/training": {
-		"internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/engine/jobs", "internal/engine/lakes", "internal/engine/registry", "internal/evolve", "internal/lakerows", "internal/learn", "internal/learn/boosted",
+		"internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/engine/jobs", "internal/engine/lakes", "internal/engine/registry", "internal/evidence", "internal/evolve", "internal/lakerows", "internal/learn", "internal/learn/boosted",
 		"internal/learn/predictors", "internal/learn/types", "internal/machine", "internal/mlclient", "internal/modelconfig", "internal/trace",
 	},
 	"internal/engine/monitoring": {
@@ -124,7 +125,7 @@ var may = map[string][]string{
 		"internal/part/", "internal/wire",
 	},
 	"internal/engine/experiments": {
-		"internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/experiment", "internal/machine", "internal/offers", "internal/scoring",
+		"internal/guard", "internal/catalogue", "internal/command", "internal/decision", "internal/engine/core", "internal/experiment", "internal/machine", "internal/offers", "internal/scoring",
 	},
 	"internal/engine/outcomes": {
 		"internal/part/loss",

@@ -10,6 +10,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/experiment"
+	"github.com/praetor-engine/praetor/internal/guard"
 )
 
 // experimental is a catalogue with a tenant t and models m0 to m3 of one family.
@@ -61,7 +62,7 @@ func life(c *Catalogue, seed uint64, from, to int) {
 			slices.Sort(hashes)
 			c.AssignCustomers("t", id, uint64(1+rng.IntN(4)), slices.Compact(hashes), at)
 		case 7:
-			tr := &Transition{To: statuses[rng.IntN(len(statuses))], Thresholds: DefaultThresholds()}
+			tr := &Transition{To: statuses[rng.IntN(len(statuses))], Thresholds: guard.DefaultThresholds()}
 			_, _ = c.Transition("t", fmt.Sprint("m", rng.IntN(4)), tr, at)
 			c.EndExperiments("t", at)
 		default:

@@ -7,12 +7,12 @@ import (
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/guard"
 )
 
 // Why the registry refuses a transition.
 const (
 	ReasonInvalidTransition = "invalid_transition"
-	ReasonRollbackGuard     = "rollback_guard"
 )
 
 // transitions has the statuses that a model may get, by the one it has.
@@ -29,7 +29,7 @@ type Transition struct {
 	Actor       string                  `json:"actor"`
 	Metrics     map[string]float64      `json:"metrics,omitempty"` // recorded with it; what the guard reads first
 	BypassGuard bool                    `json:"bypassGuard,omitempty"`
-	Thresholds  Thresholds              `json:"thresholds"`
+	Thresholds  guard.Thresholds        `json:"thresholds"`
 }
 
 // Transitioned is what a transition changed.
@@ -55,9 +55,9 @@ func (c *Catalogue) Transition(tenantID, id string, tr *Transition, at decision.
 	var incumbent *ModelRecord
 	if tr.To == decision.RegistryChampion {
 		incumbent = t.models[f.champion]
-		done.Breaches = tr.Thresholds.breaches(tr.Metrics, old, incumbent.asBar(c.settings.Level))
+		done.Breaches = tr.Thresholds.Breaches(old.metricsWith(tr.Metrics), incumbent.bar(c.settings.Level))
 		if len(done.Breaches) > 0 && !tr.BypassGuard {
-			return done, errGuard(done.Breaches)
+			return done, guard.Refuse(done.Breaches)
 		}
 	}
 	metrics, err := recorded(tr.Metrics)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/guard"
 )
 
 // The reference model's part of the registry: who is champion is found by looking at every
@@ -115,7 +116,7 @@ func (r *run) drawTransition(t *rapid.T, tenant, id string) *Transition {
 		to = slices.DeleteFunc(slices.Clone(to), func(s decision.RegistryStatus) bool { return !mayBecome(m.registryStatus, s) })
 	}
 	return &Transition{
-		To: rapid.SampledFrom(to).Draw(t, "to"), Actor: r.next("actor"), Thresholds: DefaultThresholds(),
+		To: rapid.SampledFrom(to).Draw(t, "to"), Actor: r.next("actor"), Thresholds: guard.DefaultThresholds(),
 		BypassGuard: rapid.IntRange(0, 3).Draw(t, "bypass") == 0,
 	}
 }
@@ -165,7 +166,7 @@ func (r *run) request(t *rapid.T, tenant, id string, tr *Transition) {
 		refused(ReasonInvalidTransition)
 		return
 	case tr.To == decision.RegistryChampion && !tr.BypassGuard && w.guarded(m, tr.Metrics):
-		refused(ReasonRollbackGuard)
+		refused(guard.Reason)
 		return
 	}
 	r.ok(t, s)

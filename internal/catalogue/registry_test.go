@@ -9,12 +9,13 @@ import (
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/guard"
 )
 
 // stand brings a model to a status.
 func stand(t testing.TB, c *Catalogue, id string, to decision.RegistryStatus) Transitioned {
 	t.Helper()
-	done, err := c.Transition("t", id, &Transition{To: to, Actor: "me", Thresholds: DefaultThresholds()}, 7)
+	done, err := c.Transition("t", id, &Transition{To: to, Actor: "me", Thresholds: guard.DefaultThresholds()}, 7)
 	if err != nil {
 		t.Fatalf("Transition(%s to %s) = %v", id, to, err)
 	}
@@ -64,7 +65,7 @@ func TestTransitionMatrix(t *testing.T) {
 			newTenant(t, c, "t")
 			inFamily(t, c, "m", "", from)
 			before := encoded(t, c)
-			done, err := c.Transition("t", "m", &Transition{To: to, Actor: "me", Thresholds: DefaultThresholds()}, 9)
+			done, err := c.Transition("t", "m", &Transition{To: to, Actor: "me", Thresholds: guard.DefaultThresholds()}, 9)
 			if permitted[string(from+" "+to)] {
 				if err != nil || done.Before.RegistryStatus != from || done.After.RegistryStatus != to || done.Displaced != nil {
 					t.Errorf("%s to %s = %+v, %v, want it done", from, to, done, err)
@@ -87,11 +88,11 @@ func TestPromotionDisplaces(t *testing.T) {
 	c := New()
 	newTenant(t, c, "t")
 	inFamily(t, c, "old", "", decision.RegistryChallenger)
-	if _, err := c.Transition("t", "old", &Transition{To: decision.RegistryChampion, Actor: "alice", Metrics: map[string]float64{"auc": 0.7}, Thresholds: DefaultThresholds()}, 10); err != nil {
+	if _, err := c.Transition("t", "old", &Transition{To: decision.RegistryChampion, Actor: "alice", Metrics: map[string]float64{"auc": 0.7}, Thresholds: guard.DefaultThresholds()}, 10); err != nil {
 		t.Fatal(err)
 	}
 	inFamily(t, c, "new", "", decision.RegistryChallenger)
-	done, err := c.Transition("t", "new", &Transition{To: decision.RegistryChampion, Actor: "bob", Metrics: map[string]float64{"auc": 0.79, "accuracy": 0.83}, Thresholds: DefaultThresholds()}, 20)
+	done, err := c.Transition("t", "new", &Transition{To: decision.RegistryChampion, Actor: "bob", Metrics: map[string]float64{"auc": 0.79, "accuracy": 0.83}, Thresholds: guard.DefaultThresholds()}, 20)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,13 +120,13 @@ func TestPromotionDisplaces(t *testing.T) {
 }
 
 func TestRollbackGuard(t *testing.T) {
-	strict := Thresholds{MaxAUCDrop: 0.01, MaxPSI: 0.1, MaxErrorRate: 0.001}
+	strict := guard.Thresholds{MaxAUCDrop: 0.01, MaxPSI: 0.1, MaxErrorRate: 0.001}
 	for _, tc := range []struct {
 		name                 string
 		incumbent, candidate string             // metrics of the models; "-": there is no incumbent
 		promoted             map[string]float64 // with which the incumbent was
 		snapshot             map[string]float64
-		thresholds           Thresholds
+		thresholds           guard.Thresholds
 		want                 string // the breaches
 	}{
 		{name: "nothing is known", incumbent: "{}", candidate: "{}"},
@@ -161,13 +162,13 @@ func TestRollbackGuard(t *testing.T) {
 			newTenant(t, c, "t")
 			if tc.incumbent != "-" {
 				inFamily(t, c, "old", tc.incumbent, decision.RegistryChallenger)
-				if _, err := c.Transition("t", "old", &Transition{To: decision.RegistryChampion, Metrics: tc.promoted, Thresholds: DefaultThresholds()}, 3); err != nil {
+				if _, err := c.Transition("t", "old", &Transition{To: decision.RegistryChampion, Metrics: tc.promoted, Thresholds: guard.DefaultThresholds()}, 3); err != nil {
 					t.Fatal(err)
 				}
 			}
 			inFamily(t, c, "new", tc.candidate, decision.RegistryChallenger)
-			if tc.thresholds == (Thresholds{}) {
-				tc.thresholds = DefaultThresholds()
+			if tc.thresholds == (guard.Thresholds{}) {
+				tc.thresholds = guard.DefaultThresholds()
 			}
 			tr := Transition{To: decision.RegistryChampion, Actor: "me", Metrics: tc.snapshot, Thresholds: tc.thresholds}
 			before := encoded(t, c)
@@ -188,8 +189,8 @@ func TestRollbackGuard(t *testing.T) {
 				}
 				return
 			}
-			if decision.KindOf(err) != decision.KindBadRequest || reasonOf(err) != ReasonRollbackGuard {
-				t.Errorf("Transition() = %v, want %s", err, ReasonRollbackGuard)
+			if decision.KindOf(err) != decision.KindBadRequest || reasonOf(err) != guard.Reason {
+				t.Errorf("Transition() = %v, want %s", err, guard.Reason)
 			}
 			if after := encoded(t, c); after != before {
 				t.Errorf("a refusal changed the catalogue to %s", after)
@@ -297,7 +298,7 @@ func BenchmarkTransition(b *testing.B) {
 	b.ReportAllocs()
 	i := 0
 	for b.Loop() {
-		tr := Transition{To: decision.RegistryChampion, Actor: "me", Thresholds: DefaultThresholds()}
+		tr := Transition{To: decision.RegistryChampion, Actor: "me", Thresholds: guard.DefaultThresholds()}
 		if _, err := c.Transition("t", fmt.Sprint("m", i%2), &tr, 9); err != nil {
 			b.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/guard"
 	"github.com/praetor-engine/praetor/internal/wire"
 )
 
@@ -18,7 +19,7 @@ func TestTransitionRoundTrip(t *testing.T) {
 		{ID: "m", Transition: catalogue.Transition{
 			To: decision.RegistryChampion, Actor: "alice@example.com", BypassGuard: true,
 			Metrics:    map[string]float64{"auc": 0.79, "psi.age": 0.1 + 0.2, "errorRate": 5e-324},
-			Thresholds: catalogue.DefaultThresholds(),
+			Thresholds: guard.DefaultThresholds(),
 		}},
 	} {
 		b, err := Encode(&header, want)
@@ -73,7 +74,7 @@ func TestLevels(t *testing.T) {
 // a new kind, not a new expectation here.
 func TestTransitionBytesAreStable(t *testing.T) {
 	b, err := Encode(&Header{Kind: KindTransition, Tenant: "t"}, Transition{ID: "m", Transition: catalogue.Transition{
-		To: decision.RegistryChampion, Actor: "a", Metrics: map[string]float64{"auc": 0.5}, BypassGuard: true, Thresholds: catalogue.DefaultThresholds(),
+		To: decision.RegistryChampion, Actor: "a", Metrics: map[string]float64{"auc": 0.5}, BypassGuard: true, Thresholds: guard.DefaultThresholds(),
 	}})
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/registry"
+	"github.com/praetor-engine/praetor/internal/guard"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
@@ -190,7 +191,7 @@ func TestGuardedPromotion(t *testing.T) {
 	wantError(t, "a worse model", err, decision.KindBadRequest, "auc")
 	wantError(t, "a worse model", err, decision.KindBadRequest, "psi.age")
 	var e *decision.Error
-	if errors.As(err, &e); e.Reason != catalogue.ReasonRollbackGuard || len(s.Breaches) != 2 {
+	if errors.As(err, &e); e.Reason != guard.Reason || len(s.Breaches) != 2 {
 		t.Errorf("refused with %q and %+v", e.Reason, s.Breaches)
 	}
 	if got, _ := n.deciding("f"); got != 1 {

@@ -11,6 +11,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/guard"
 )
 
 // Random entries of many commands: after each, what readers find without a lock is
@@ -51,7 +52,7 @@ func randomRegistryCommand(t *testing.T, rng *rand.Rand, ids []string) string {
 		}
 	}
 	to := []decision.RegistryStatus{decision.RegistryChallenger, decision.RegistryChampion, decision.RegistryChampion, decision.RegistryArchived, decision.RegistryDraft}[rng.IntN(5)]
-	return encode(t, command.KindTransition, tenant, command.Transition{ID: id, Transition: catalogue.Transition{To: to, Thresholds: catalogue.DefaultThresholds()}})
+	return encode(t, command.KindTransition, tenant, command.Transition{ID: id, Transition: catalogue.Transition{To: to, Thresholds: guard.DefaultThresholds()}})
 }
 
 // watch reads the statuses of the models of one tenant while f runs: the

@@ -10,6 +10,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/experiment"
+	"github.com/praetor-engine/praetor/internal/guard"
 	"github.com/praetor-engine/praetor/internal/machine"
 )
 
@@ -77,7 +78,7 @@ func (s *Experiments) ProposePromotion(ctx context.Context, x *machine.Experimen
 			metrics["experiment.championRate"] = r.Variants[i].Rate
 		}
 	}
-	thresholds := catalogue.DefaultThresholds()
+	thresholds := guard.DefaultThresholds()
 	if r.KnownOfBoth(r.servedAUC, winner) {
 		challenger, champion := r.servedAUC[winner.ModelID], r.servedAUC[r.ChampionModelID]
 		metrics["experiment.auc"], metrics["experiment.championAuc"] = challenger, champion

@@ -10,6 +10,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/guard"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/modelconfig"
 )
@@ -55,8 +56,8 @@ func (s *Registry) Transition(ctx context.Context, w core.Write, id string, t Tr
 }
 
 // thresholds returns the guard's thresholds with those given.
-func (t *Transition) thresholds() catalogue.Thresholds {
-	all := catalogue.DefaultThresholds()
+func (t *Transition) thresholds() guard.Thresholds {
+	all := guard.DefaultThresholds()
 	for _, given := range []struct {
 		dst *float64
 		v   *float64

@@ -161,6 +161,11 @@ state("opposite winners by context are a difference", async ({ page, api, says }
   const path = `v2/optimizations/${o.id}/results`, json = await api("GET", path);
   await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
   const then = async (change, ...patterns) => { change(); await page.reload(); return says("", ...patterns); };
+  const held = { ...(await api("GET", `v2/optimizations/${o.id}`)), holdout_percentage: 10 };
+  await page.route(`**/v2/optimizations/${o.id}`, (r) => r.fulfill({ json: held }));
+  await then(() => Object.assign(json.measured_lift, { lift_percent: 1, se: 9, p_value: 0.9 }), /Each group of visitors has its winner/, /not of the winner alone/);
+  await then(() => (held.status = "completed"), /Ended: each group of visitors has its winner/);
+  held.status = "live";
   await then(() => Object.assign(json.measured_lift, { lift_percent: -42, se: 3, p_value: 0 }), /Worse than the baseline by 42\.0\s% so far, but/, /Trying worse variants/);
   await then(() => Object.assign(json.winner, { warning: true, reason: "late_rewards" }), /late rewards could change which is best/);
   await then(() => Object.assign(json.winner, { reason: "delays", slower_variant_number: 2 }), /slower rewards could change which is best/);

@@ -1,4 +1,4 @@
-// A bandit with one rate for each offer can be misled by a variant that chooses by customer.
+// A bandit can be misled by a variant that chooses by data that the bandit does not see.
 import { list } from "./format";
 import type { Conclusion } from "./verdict";
 
@@ -9,7 +9,7 @@ export function withSharedLearning(said: Conclusion, r: any, names: Map<string, 
   const name = (v: any): string => names.get(v.modelId) ?? (v.variant === "__champion__" ? "the champion" : v.variant);
   if (!others.length) return { ...said, text: `${said.text} It also learned from another variant here, so its rate alone may differ.` };
   const who = list(others.map(name));
-  const text = `${said.text} In this test, a variant that can choose by customer also teaches ${who}. A bandit with one rate for each offer can then do worse than it does alone.` +
+  const text = `${said.text} In this test, a variant that may know more about customers also teaches ${who}. A bandit can then do worse than it does alone.` +
     ` For a fair test, set learningConfig.filter.modelIdOnly of ${who} to true by the API, train the model, and start a new test.`;
   const unfair = `, but the test may be unfair to ${who}`, broken = said.broken || open;
   if (said.winner) return { answer: `${name(said.winner)} is ahead${unfair}`, text, decided: false, broken };

@@ -340,10 +340,14 @@ export function finding(o: any, results?: any): Conclusion {
     return { answer: `Not decided: ${named(results, w.variant_number)} leads, but had the better visitors`, text: `Among visitors with the same ${factor} its lead is not shown. A mab ignores ${factor}: import the visits into a cmab. ${text}`, decided: false, harmful, broken: true };
   }
   const answer = live ? shown[0].toUpperCase() + shown.slice(1) : `${ended}: ${shown}${decided && m ? " while it ran" : ""}`;
-  if (live && w && o.summary && !outdated(o, results) && !w.warning && !early?.warning && !misread.length) {
+  if (w && o.summary && !outdated(o, results) && !w.warning && !early?.warning && !misread.length) {
     const wins = w.variant_number ? `${named(results, w.variant_number)} is best` : "each group of visitors has its winner";
-    if (harmful) return { answer: `${answer} so far, but ${wins}`, text: `Trying worse variants can cost that much. The lift is of all visits so far, not of the winner alone. ${text}`, decided, harmful: w.variant_number === 1 };
-    if (!o.holdout_percentage && !decided) return { answer: wins[0].toUpperCase() + wins.slice(1), text: `That is from its training on ${num(o.summary.exposures)} of ${plural(visitsOf(results), "visit")}. ${text}`, decided: true };
+    const ofAll = "The lift is of all visits so far, not of the winner alone.";
+    if (harmful) return { answer: `${answer}${live ? " so far" : ""}, but ${wins}`, text: `Trying worse variants can cost that much. ${ofAll} ${text}`, decided, harmful: w.variant_number === 1 };
+    if (!decided) {
+      const trained = `That is from its training on ${num(o.summary.exposures)} of ${plural(visitsOf(results), "visit")}.`;
+      return { answer: live ? wins[0].toUpperCase() + wins.slice(1) : `${ended}: ${wins}`, text: `${trained} ${tested ? `${ofAll} ` : ""}${text}`, decided: true };
+    }
   }
   if (live && w?.reason === "provisional" && !misread.length) {
     const leads = w.variant_number ? `${named(results, w.variant_number)} leads` : "each group of visitors has a leader";

@@ -139,7 +139,7 @@ type VariantResult struct {
 	// champion could explain or hide a difference.
 	DegradedWarning bool `json:"degradedWarning,omitempty"`
 	// SharedLearning is a warning with its remedy, for people. It is empty unless the variant is a
-	// context-free bandit that also learns from a variant that can choose by customer.
+	// bandit that also learns from a variant that can choose by data that the bandit does not see.
 	SharedLearning string `json:"sharedLearning,omitempty"`
 	// SharedLearningWarning says that this challenger's comparison with the champion goes against such a bandit.
 	SharedLearningWarning bool `json:"sharedLearningWarning,omitempty"`

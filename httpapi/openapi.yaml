@@ -483,7 +483,7 @@ paths:
       summary: Reset, pause or resume adaptive learning of an offer, a category, a channel, or all
       description: |
         reset: the scope's evidence becomes a prior alone, by default that of the offer's category; a bandit's arms are reset the same way. pause: outcomes of the
-        scope are recorded and move neither evidence nor learned state of this model, until resume. offerId, categoryId and channelId are
+        scope are recorded and move neither evidence nor learned state of this model, until resume. Later trainings leave them out too. offerId, categoryId and channelId are
         other names of scopeId.
       parameters:
         - {$ref: "#/components/parameters/ModelID"}
@@ -7297,7 +7297,7 @@ components:
         resetAt: {type: string, format: date-time, description: "when this variant's model, or the champion, was last reset, restored or replaced by hand, if most of that model's samples are of that day or before. `anytime` is then not conclusive, unless the experiment had ended; absent otherwise"}
         endpoint: {$ref: "#/components/schemas/EndpointDecisions"}
         degradedWarning: {type: boolean, description: "true if there is no verdict, and 1 % or more of the samples of this variant and the champion may be of degraded decisions. These could explain or hide a difference; absent otherwise"}
-        sharedLearning: {type: string, description: "a warning with its remedy, if this variant is a thompson_bandit or epsilon_greedy that also learns from a variant that can choose by customer. It may do worse than it does alone, so autoPromote promotes no other variant; absent otherwise"}
+        sharedLearning: {type: string, description: "a warning with its remedy, if this variant is a thompson_bandit or epsilon_greedy that also learns from a variant that can choose by customer, or a contextual_bandit that learns from an external_endpoint. It may do worse than it does alone, so autoPromote promotes no other variant; absent otherwise"}
         sharedLearningWarning: {type: boolean, description: "true if this challenger's comparison with the champion, by rate or value, goes against a variant with `sharedLearning`. `anytime` is unchanged; absent otherwise"}
         heldBack:
           type: array

@@ -70,6 +70,7 @@ type modelDocument struct {
 	Promotion RegistryPromotion `json:"promotion"`
 	Lineage   Lineage           `json:"lineage,omitzero"`
 	Replaced  decision.Time     `json:"replaced,omitzero"`
+	Pauses    []Pause           `json:"pauses,omitempty"`
 }
 
 // sortedTenants returns the tenants by ordinal.
@@ -121,7 +122,7 @@ func (c *Capture) Encode(w io.Writer) error {
 	for i := range doc.Tenants {
 		d := &doc.Tenants[i]
 		for _, m := range d.captured {
-			d.Models = append(d.Models, &modelDocument{&m.Model, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage, m.Replaced})
+			d.Models = append(d.Models, &modelDocument{&m.Model, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage, m.Replaced, m.Pauses})
 		}
 		slices.SortFunc(d.Models, func(a, b *modelDocument) int { return strings.Compare(a.Model.ID, b.Model.ID) })
 		d.Families = slices.Clone(d.Families)
@@ -184,7 +185,7 @@ func (d *tenantDocument) tenant() (*tenant, error) {
 		if other, ok := t.modelKeys[m.Model.Key]; ok {
 			return nil, fmt.Errorf("models %q and %q have one key", other, m.Model.ID)
 		}
-		t.models[m.Model.ID] = &ModelRecord{*m.Model, t.ID, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage, m.Replaced}
+		t.models[m.Model.ID] = &ModelRecord{*m.Model, t.ID, m.Revision, m.Sequence, m.Versions, m.Promotion, m.Lineage, m.Replaced, m.Pauses}
 		t.modelKeys[m.Model.Key] = m.Model.ID
 	}
 	if len(t.models) != len(d.Models) {

@@ -581,7 +581,7 @@ func (c *Catalogue) Results(tenantID, id string, at decision.Time) (*Experiment,
 		return nil, experiment.Results{}, err
 	}
 	r := x.results(at)
-	r.WarnOfSharedLearning(t.sharingBandits(x))
+	r.WarnOfSharedLearning(t.sharingBandits(x, c.settings.Level))
 	return x.Experiment, r, nil
 }
 

@@ -11,11 +11,12 @@ import (
 func TestWhichBanditsLearnFromARival(t *testing.T) {
 	const own = `{"filter":{"modelIdOnly":true}}`
 	for name, tc := range map[string]struct {
-		rival                   decision.ModelType
-		family, learning        string // of the rival, of the bandit
-		movedTo, later          string // the same after the start
-		draft, idle, ended, old bool
-		deleted, want           bool
+		level              uint8
+		bandit, rival      decision.ModelType
+		family, learning   string // of the rival, of the bandit
+		movedTo, later     string // the same after the start
+		draft, idle, ended bool
+		deleted, want      bool
 	}{
 		"default":                 {want: true},
 		"draft":                   {draft: true, want: true},
@@ -28,11 +29,14 @@ func TestWhichBanditsLearnFromARival(t *testing.T) {
 		"filter before the start": {draft: true, later: own},
 		"filter after the start":  {later: own, want: true},
 		"filter after the end":    {ended: true, later: own, want: true},
-		"filter below the level":  {old: true, later: own},
+		"filter below the level":  {level: levelSharedLearning - 1, later: own},
 		"filter removed":          {learning: own, later: `{}`, want: true},
 		"removed after the end":   {ended: true, learning: own, later: `{}`},
 		"rival moves out":         {movedTo: "g", want: true},
 		"winner moves in":         {ended: true, family: "g", movedTo: "f"},
+		"an endpoint":             {bandit: decision.ContextualBandit, rival: decision.ExternalEndpoint, level: levelHiddenInputs, later: own, want: true},
+		"endpoint, older level":   {bandit: decision.ContextualBandit, rival: decision.ExternalEndpoint},
+		"the same inputs":         {bandit: decision.ContextualBandit, level: levelHiddenInputs},
 		"rival deleted":           {ended: true, deleted: true, want: true},
 	} {
 		ok := func(_ any, err error) {
@@ -41,9 +45,9 @@ func TestWhichBanditsLearnFromARival(t *testing.T) {
 			}
 		}
 		c := New()
-		c.SetSettings(Settings{Level: map[bool]uint8{false: levelSharedLearning, true: levelSharedLearning - 1}[tc.old]})
+		c.SetSettings(Settings{Level: cmp.Or(tc.level, levelSharedLearning)})
 		newTenant(t, c, "t")
-		ok(c.CreateModel("t", "a", &ModelFields{Key: new("a"), Name: new("a"), ModelType: new(decision.EpsilonGreedy), Family: new("f"), LearningConfig: []byte(cmp.Or(tc.learning, `{}`))}, 1))
+		ok(c.CreateModel("t", "a", &ModelFields{Key: new("a"), Name: new("a"), ModelType: new(cmp.Or(tc.bandit, decision.EpsilonGreedy)), Family: new("f"), LearningConfig: []byte(cmp.Or(tc.learning, `{}`))}, 1))
 		ok(c.CreateModel("t", "b", &ModelFields{Key: new("b"), Name: new("b"), ModelType: new(cmp.Or(tc.rival, decision.Scorecard)), Family: new(cmp.Or(tc.family, "f"))}, 1))
 		d := experiment.Between("a", "b")
 		d.Key, d.Name, d.Status = "x", "x", experiment.StatusActive

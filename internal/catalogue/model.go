@@ -32,6 +32,7 @@ type ModelRecord struct {
 	Lineage   Lineage
 	// Replaced is when an update last replaced what the model scores with, 0 for never. That makes no version.
 	Replaced decision.Time
+	Pauses   []Pause // oldest first
 }
 
 // Bytes estimates the memory of a model without what it learned.
@@ -44,6 +45,9 @@ func (r *ModelRecord) Bytes() int {
 	n += parsed * (len(r.Config) + len(r.Predictors) + len(r.LearningConfig) + len(r.OutcomeWeights))
 	for _, metrics := range r.MetricsHistory {
 		n += 24 + len(metrics)
+	}
+	for i := range r.Pauses {
+		n += 80 + len(r.Pauses[i].ScopeID)
 	}
 	for i := range r.Versions {
 		n += 80 + len(r.Versions[i].Metrics)
@@ -309,6 +313,7 @@ func (m *ModelRecord) copy(at decision.Time) *ModelRecord {
 	next := *m
 	next.MetricsHistory = slices.Clone(m.MetricsHistory)
 	next.Versions = slices.Clone(m.Versions)
+	next.Pauses = slices.Clone(m.Pauses)
 	next.UpdatedAt = at
 	return &next
 }

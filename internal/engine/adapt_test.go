@@ -113,6 +113,32 @@ func TestResetOffer(t *testing.T) {
 	}
 }
 
+func TestATrainingLeavesOutAPause(t *testing.T) {
+	t.Parallel()
+	for name, b := range map[string]evidence.Body{
+		"offer": {OfferID: "o1"}, "category": {Scope: evidence.ScopeCategory, ScopeID: "cards"},
+		"channel": {Scope: evidence.ScopeChannel, ScopeID: "web"}, "all": {Scope: evidence.ScopeGlobal},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := fresh(t)
+			m := n.model("m", decision.ThompsonBandit)
+			n.record(append(in(30, "click", "o1", "cards"), in(70, "dismiss", "o1", "cards")...)...)
+			for _, b.Action = range []evidence.Action{evidence.ActionPause, evidence.ActionPause, evidence.ActionResume, evidence.ActionPause} {
+				adapt(t, n, m.ID, b)
+				n.record(append(in(20, "dismiss", "o1", ""), in(5, "click", "o2", "loans")...)...)
+				if err := n.TakeSnapshot(n.ctx); err != nil {
+					t.Fatal(err)
+				}
+				n = n.restart(t)
+				want := n.state(m.ID)
+				if n.train(m.ID); n.state(m.ID) != want {
+					t.Errorf("after %s: the training made %s, want %s", b.Action, n.state(m.ID), want)
+				}
+			}
+		})
+	}
+}
+
 // What a paused scope brings is recorded and moves nothing of the model.
 func TestPause(t *testing.T) {
 	t.Parallel()

@@ -129,7 +129,9 @@ func TestAModelThatReadsAnArrayHasNoPMML(t *testing.T) {
 func TestPMMLDeclaresBooleans(t *testing.T) {
 	t.Parallel()
 	n := fresh(t)
-	member := func(value float64) decision.Row { return decision.Row{{Name: "member", Kind: decision.Bool, Num: value}} }
+	member := func(value float64) decision.Row {
+		return decision.Row{{Name: "member", Kind: decision.Bool, Num: value}}
+	}
 	all := mixed(600)
 	for i := range all {
 		all[i].Attributes = append(member(float64(1-i%2)), all[i].Attributes...)

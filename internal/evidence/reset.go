@@ -18,8 +18,8 @@ type Result struct {
 	// Offers are the offers that were reset, ascending: a bandit resets their
 	// arms equally, and all its arms in the global scope.
 	Offers []string
-	// Paused reports whether the scope is paused now.
-	Paused bool
+	// Paused reports whether the scope is paused now, and WasPaused whether it was before.
+	Paused, WasPaused bool
 }
 
 // Apply resets, pauses or resumes a scope at a time, in Unix milliseconds. known
@@ -40,7 +40,7 @@ func (s *Set) Apply(r Request, at int64, known bool) (Result, error) {
 		return Result{}, err
 	}
 	members := s.members(r)
-	result := Result{PreviousEvidence: s.previous(r, c, members, at)}
+	result := Result{PreviousEvidence: s.previous(r, c, members, at), WasPaused: c.paused}
 	switch r.Action {
 	case ActionReset:
 		s.reset(r, c, members, at, &result)

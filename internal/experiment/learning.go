@@ -2,11 +2,11 @@ package experiment
 
 import "slices"
 
-const sharedLearningWarning = "this bandit has one rate for each offer, and in this experiment it also learns from a variant that can choose by customer. " +
+const sharedLearningWarning = "in this experiment the bandit also learns from a variant that can choose by data that the bandit does not see. " +
 	"That can make it worse than it is alone. Set its learningConfig.filter.modelIdOnly to true, train it (or reset it if it has too few outcomes), and start a new experiment"
 
-// WarnOfSharedLearning marks the context-free bandits, given by their model ids, that learn from a
-// variant that can choose by customer, and the verdicts against them. Such a bandit takes the rate of
+// WarnOfSharedLearning marks the bandits, given by their model ids, that learn from a
+// variant that can choose by more data, and the verdicts against them. Such a bandit takes the rate of
 // an offer among chosen customers for its rate among all.
 func (r *Results) WarnOfSharedLearning(bandits []string) {
 	ofChampion := false // the champion comes before the challengers

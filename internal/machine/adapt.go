@@ -2,6 +2,7 @@ package machine
 
 import (
 	"github.com/praetor-engine/praetor/actors"
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/evidence"
 )
@@ -40,6 +41,13 @@ func applyAdapt(m *Machine, ctx *entryContext, tenant string, c command.Adapt) (
 	}
 	if r.Action == evidence.ActionReset {
 		m.Monitor.Reset(tenant, c.ID, r.Scope.Name(r.ScopeID), ctx.at)
+	}
+	if done.Paused != done.WasPaused {
+		rec, err := m.Catalogue.SetPaused(tenant, c.ID, c.Scope, c.ScopeID, done.Paused, catalogue.Moment{Index: ctx.index, At: ctx.at})
+		if err != nil {
+			return Adaptation{}, err
+		}
+		mr.replace(rec)
 	}
 	return a, nil
 }

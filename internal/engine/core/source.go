@@ -30,6 +30,8 @@ type Source struct {
 	Absent []loss.Loss
 	// Outcomes gives others than the history; nil: the history's.
 	Outcomes func(ctx context.Context, f func(*decision.Outcome) error) error
+	// Paused reports whether a label is of a pause of the model, and left out. It may be nil.
+	Paused func(*decision.Outcome) bool
 	// ByCustomer holds out whole customers.
 	ByCustomer bool
 	// AnyOrder saves the work of ordering the examples by time.
@@ -156,7 +158,7 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) (err er
 		if positive, _, ok := s.Spec.Label(o); ok {
 			pasts.AsShown(o, positive, &ties)
 		}
-		if !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
+		if s.Paused != nil && s.Paused(o) || !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
 			return nil
 		}
 		if name.count(o, ex.Offer); leaks != nil {

@@ -60,8 +60,8 @@ func (s *Training) trainBoosted(ctx context.Context, spec learn.Spec, src learn.
 	opts.Report(progressProfiled)
 	g := growth{Training: s, enc: enc, src: src, params: params}
 	// Learning from silence joins impressions with answers that may be in other files. And the
-	// worker does not know which rows are to be removed.
-	if l, ok := src.(lakeSource); ok && worker.ReadsLake() && !spec.Reward.Silence && l.from.Removed == 0 {
+	// worker does not know which rows are to be removed, or are of a pause.
+	if l, ok := src.(lakeSource); ok && worker.ReadsLake() && !spec.Reward.Silence && l.Paused == nil && l.from.Removed == 0 {
 		pasts, err := l.Pasts(ctx)
 		if err != nil {
 			return learn.Trained{}, err

@@ -127,6 +127,10 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	through := s.Machine.History.Applied()
 	src := &core.Source{Machine: s.Machine, TenantID: mr.TenantID, Ordinal: mr.Ordinal, ModelID: mr.ID, Spec: &spec, Through: through, At: decision.TimeOf(s.Clock()), Absent: s.Absent()}
 	src.Memory = int(s.Memory.Limit / memoryPart)
+	paused := pausesOf(rec, mr.Actor.Published().Evidence, spec.Reward.Silence)
+	if len(paused.list) > 0 {
+		src.Paused = paused.has
+	}
 	var data learn.Source = src
 	if on != nil {
 		from, err := s.lakes.Outcomes(ctx, mr.TenantID, *on)
@@ -155,6 +159,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		return err
 	}
 	trained.Metrics.Warnings = append(warnings(&spec, &trained.Metrics), firstContactWarnings(&spec)...)
+	trained.Metrics.Warnings = append(trained.Metrics.Warnings, paused.warnings()...)
 	if s.Level() < command.LevelEvidence {
 		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.EvidenceOf(&rec.Model, &spec).Blends())...)
 	}

@@ -167,6 +167,7 @@ state("opposite winners by context are a difference", async ({ page, api, says }
   await then(() => (held.status = "completed"), /Ended: each group of visitors has its winner/);
   held.status = "live";
   await then(() => Object.assign(json.measured_lift, { lift_percent: -42, se: 3, p_value: 0 }), /Worse than the baseline by 42\.0\s% so far, but/, /Trying worse variants/);
+  await then(() => Object.assign(json.winner, { warning: true, reason: "chance" }), /Trying worse variants can cost that much: compare/, /not of the winner alone/);
   await then(() => Object.assign(json.winner, { warning: true, reason: "late_rewards" }), /late rewards could change which is best/);
   await then(() => Object.assign(json.winner, { reason: "delays", slower_variant_number: 2 }), /slower rewards could change which is best/);
   await then(() => (json.winner.reason = "provisional"), /has a leader so far/, /provisional: most visits are younger/, /still to come could change which is best/);

@@ -340,9 +340,9 @@ export function finding(o: any, results?: any): Conclusion {
     return { answer: `Not decided: ${named(results, w.variant_number)} leads, but had the better visitors`, text: `Among visitors with the same ${factor} its lead is not shown. A mab ignores ${factor}: import the visits into a cmab. ${text}`, decided: false, harmful, broken: true };
   }
   const answer = live ? shown[0].toUpperCase() + shown.slice(1) : `${ended}: ${shown}${decided && m ? " while it ran" : ""}`;
+  const ofAll = "The lift is of all visits so far, not of the winner alone.";
   if (w && o.summary && !outdated(o, results) && !w.warning && !early?.warning && !misread.length) {
     const wins = w.variant_number ? `${named(results, w.variant_number)} is best` : "each group of visitors has its winner";
-    const ofAll = "The lift is of all visits so far, not of the winner alone.";
     if (harmful) return { answer: `${answer}${live ? " so far" : ""}, but ${wins}`, text: `Trying worse variants can cost that much. ${ofAll} ${text}`, decided, harmful: w.variant_number === 1 };
     if (!decided) {
       const trained = `That is from its training on ${num(o.summary.exposures)} of ${plural(visitsOf(results), "visit")}.`;
@@ -353,7 +353,7 @@ export function finding(o: any, results?: any): Conclusion {
     const leads = w.variant_number ? `${named(results, w.variant_number)} leads` : "each group of visitors has a leader";
     return { answer: `${answer}; ${leads} so far`, text: `That is provisional: most visits are younger than the conversion window. Later rewards, as after a free trial, could change it. ${text}`, decided, harmful };
   }
-  return { answer: answer + (misread.length ? ", but the warehouse may be misread" : early?.warning ? ", but many rewards seem to have a wrong time" : late ? ", but late rewards could change that" : ""), text, decided, harmful };
+  return { answer: answer + (misread.length ? ", but the warehouse may be misread" : early?.warning ? ", but many rewards seem to have a wrong time" : late ? ", but late rewards could change that" : ""), text: decided && w ? `${text} ${harmful ? "Trying worse variants can cost that much: compare the variants. " : ""}${ofAll}` : text, decided, harmful };
 }
 
 /** The interval that the verdict follows, or why there is none. */

@@ -2,6 +2,7 @@ package pmml
 
 import (
 	"io"
+	"math"
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -22,9 +23,9 @@ const (
 // A number's weight is a NumericPredictor, whose missing values the mining schema
 // replaces by the mean that the state has; the weight of a category is a
 // CategoricalPredictor, to which a missing or any other value adds 0. A number's
-// bounds are its lowValue and highValue. Where values beyond one bound are missing, the
-// other has no form in PMML and is left out. A number that is sent only as a boolean has the
-// categories true and false.
+// bounds are its lowValue and highValue. PMML treats both alike, so a model in which values
+// are missing beyond only one of two bounds is refused. A number that is sent only as a
+// boolean has the categories true and false.
 func Logistic(w io.Writer, meta Meta, weights logistic.Weights) error {
 	const op = "pmml.Logistic"
 	var p decision.Problems
@@ -55,7 +56,7 @@ func Logistic(w io.Writer, meta Meta, weights logistic.Weights) error {
 		meta.checkInput(&p, f.Name, dataType)
 		if mf := doc.input(&m.model, f.Name, dataType); dataType == typeDouble {
 			mf.MissingReplacement, mf.MissingTreatment = number(f.Mean), "asValue"
-			mf.bound(f)
+			mf.bound(&p, f)
 			table.Numeric = append(table.Numeric, predictor{Name: f.Name, Coefficient: number(f.Weight)})
 		}
 		for _, c := range categories {
@@ -86,10 +87,13 @@ func booleanWeights(f *logistic.FieldWeights) []logistic.CategoryWeight {
 }
 
 // bound says what counts for values beyond the bounds.
-func (f *miningField) bound(w *logistic.FieldWeights) {
+func (f *miningField) bound(p *decision.Problems, w *logistic.FieldWeights) {
 	b := w.Bounds
 	if b.Open() {
 		return
+	}
+	if b.LowMissing != b.HighMissing && (b.LowMissing && b.High < math.MaxFloat64 || b.HighMissing && b.Low > -math.MaxFloat64) {
+		p.Addf("ranges["+w.Name+"]", "has a code for a missing value, such as -999, at one end and a bound at the other, and PMML treats both ends alike; send null for the code, and train the model on such outcomes")
 	}
 	f.Outliers = "asExtremeValues"
 	if b.LowMissing || b.HighMissing {

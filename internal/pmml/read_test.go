@@ -229,6 +229,18 @@ func TestLongTextsAreNotRepeated(t *testing.T) {
 	}
 }
 
+// Without its bound, an outlier would get a score near 0 or 1.
+func TestACodeNextToABoundIsRefused(t *testing.T) {
+	for bounds, refused := range map[string]bool{
+		`"low":0,"high":9,"lowMissing":true`: true, `"low":0,"high":9,"highMissing":true`: true, `"low":0,"lowMissing":true`: false,
+	} {
+		c := testCase{Type: decision.LogisticRegression, State: []byte(`{"bias":0,"weights":{"x":1},"ranges":{"x":{` + bounds + `}}}`)}
+		if err := Write(&strings.Builder{}, Meta{}, c.view(t)); (err != nil) != refused {
+			t.Errorf("%s: Write() = %v, want a refusal: %v", bounds, err, refused)
+		}
+	}
+}
+
 func FuzzRead(f *testing.F) {
 	for _, c := range cases(f) {
 		f.Add(string(export(f, c.Meta, c.view(f))))

@@ -2,6 +2,7 @@ package attribution
 
 import (
 	"slices"
+	"sort"
 
 	"github.com/praetor-engine/praetor/internal/wire"
 )
@@ -84,14 +85,17 @@ func (j *Journey) change(t *Table, i int, by int32, r *Reward) {
 	j.put(t, x)
 }
 
-// firstDelay returns touch.first.
+// firstDelay returns touch.first. It runs for each reward that moves, so it must not look at all of them.
+// Later rewards never go to earlier exposures.
 func (j *Journey) firstDelay(rules *Rules, i int) uint8 {
 	at := j.touches[i].At
 	from, _ := slices.BinarySearchFunc(j.gains, at, func(r Reward, at int64) int { return compareTime(r.At, at) })
-	for g := from; g < len(j.gains) && j.gains[g].At-at <= rules.Window; g++ {
-		if j.credited(rules, j.gains[g].At) == i {
-			return uint8(1 + binOf(j.gains[g].At-at))
-		}
+	later := j.gains[from:]
+	if rules.First { // earlier exposures may have the first rewards
+		later = later[sort.Search(len(later), func(g int) bool { return later[g].At-at > rules.Window || j.credited(rules, later[g].At) >= i }):]
+	}
+	if len(later) > 0 && j.credited(rules, later[0].At) == i {
+		return uint8(1 + binOf(later[0].At-at))
 	}
 	return 0
 }

@@ -29,7 +29,13 @@ func bitFlip(ctx context.Context, s *scene) (func(context.Context) error, error)
 	if err != nil {
 		return nil, err
 	}
-	unflip, err := s.flip(path)
+	// The file stays open: a start removes the live history, whose files are also those of snapshots.
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return nil, fmt.Errorf("chaos: %w", err)
+	}
+	defer func() { _ = file.Close() }()
+	unflip, err := s.flip(file)
 	if err != nil {
 		return nil, err
 	}
@@ -132,28 +138,23 @@ func newestSnapshot(data string) (string, error) {
 }
 
 // flip flips one bit of a file, and returns what flips it back.
-func (s *scene) flip(path string) (unflip func() error, err error) {
-	info, err := os.Stat(path)
+func (s *scene) flip(f *os.File) (unflip func() error, err error) {
+	info, err := f.Stat()
 	if err != nil {
 		return nil, fmt.Errorf("chaos: %w", err)
 	}
 	at, bit := s.rng.Int64N(info.Size()), byte(1)<<s.rng.IntN(8)
-	s.logf("bit %#02x at byte %d of %d of %s is flipped", bit, at, info.Size(), path)
-	return func() error { return flipBit(path, at, bit) }, flipBit(path, at, bit)
+	s.logf("bit %#02x at byte %d of %d of %s is flipped", bit, at, info.Size(), f.Name())
+	return func() error { return flipBit(f, at, bit) }, flipBit(f, at, bit)
 }
 
-func flipBit(path string, at int64, bit byte) (err error) {
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
-	if err != nil {
-		return fmt.Errorf("chaos: %w", err)
-	}
-	defer func() { err = errors.Join(err, f.Close()) }()
+func flipBit(f *os.File, at int64, bit byte) error {
 	var b [1]byte
 	if _, err := f.ReadAt(b[:], at); err != nil {
 		return fmt.Errorf("chaos: %w", err)
 	}
 	b[0] ^= bit
-	_, err = f.WriteAt(b[:], at)
+	_, err := f.WriteAt(b[:], at)
 	return err
 }
 

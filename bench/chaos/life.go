@@ -341,6 +341,11 @@ type Finding struct {
 	Times   int    `json:"times"`
 }
 
+// String is the finding's line in the progress.
+func (f Finding) String() string {
+	return fmt.Sprintf("BROKEN promise %d: %s (%d times)", f.Promise, f.What, f.Times)
+}
+
 // maxFindings bounds what one round reports.
 const maxFindings = 40
 

@@ -86,7 +86,8 @@ func (r *Runner) Run(ctx context.Context) (err error) {
 			err = errors.Join(err, l.close())
 		}
 	}()
-	broken, lives := false, 0
+	var broken []Round
+	lives := 0
 	for number, inLife := 1, 0; number <= r.Rounds; number++ {
 		if slices.ContainsFunc(done, func(d Round) bool { return d.Round == number && d.Seed == r.Seed && d.Error == "" }) {
 			continue
@@ -111,23 +112,35 @@ func (r *Runner) Run(ctx context.Context) (err error) {
 		}
 		r.logf("  %s", record)
 		for _, f := range record.Findings {
-			r.logf("  BROKEN promise %d: %s (%d times)", f.Promise, f.What, f.Times)
+			r.logf("  %s", f)
 		}
 		if err := appendRound(r.Report, record); err != nil {
 			return err
 		}
 		if record.Error != "" || len(record.Findings) > 0 {
-			broken = true
+			broken = append(broken, *record)
 			if err := r.end(l, true); err != nil {
 				return err
 			}
 			l = nil
 		}
 	}
-	if broken {
-		return ErrFindings
+	return findingsError(broken)
+}
+
+// findingsError repeats what failed, for who only has the end of the output.
+func findingsError(broken []Round) error {
+	if len(broken) == 0 {
+		return nil
 	}
-	return nil
+	var lines []string
+	for i := range broken {
+		lines = append(append(lines, broken[i].String()), broken[i].Did...)
+		for _, f := range broken[i].Findings {
+			lines = append(lines, f.String())
+		}
+	}
+	return fmt.Errorf("%w:\n%s", ErrFindings, strings.Join(lines, "\n"))
 }
 
 // suits says whether the life's network permits a fault, and its logs are what the

@@ -1,8 +1,10 @@
 package chaos
 
 import (
+	"errors"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 )
@@ -52,6 +54,15 @@ func TestRoundsAreRecorded(t *testing.T) {
 	}
 	if got, err := ReadRounds(path); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("ReadRounds() = %+v, %v, want %+v", got, err, want)
+	}
+}
+
+func TestTheErrorNamesWhatFailed(t *testing.T) {
+	err := findingsError([]Round{{Round: 2, Fault: "one-way", Did: []string{"n1 is cut off"}, Findings: []Finding{{What: "two champions"}}}})
+	for _, want := range []string{"round 2: one-way", "n1 is cut off", "two champions"} {
+		if !errors.Is(err, ErrFindings) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q in it", err, want)
+		}
 	}
 }
 

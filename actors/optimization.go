@@ -21,6 +21,7 @@ type Optimization struct {
 	pid       *actor.PID
 	published atomic.Pointer[PublishedOptimization]
 	gone      chan struct{} // closed when the actor has stopped
+	reading   chan struct{} // full while observations are counted for a reader
 }
 
 // PublishedOptimization is what serving reads: a view, or the fault in its place.
@@ -91,14 +92,14 @@ type ForgetVisitors struct {
 }
 
 // observations asks for what was counted, without moving the time on.
-type observations struct{ reply chan<- Observations }
+type observations struct{ reply func(Observations) }
 
 // digest asks for a fingerprint of the state as of all messages before it.
 type digest struct{ reply chan<- Captured }
 
 // SpawnOptimization starts an optimization's actor.
 func (s *System) SpawnOptimization(b OptimizationInitial) *Optimization {
-	o := &Optimization{id: b.ID, root: s.actors.Root, gone: make(chan struct{})}
+	o := &Optimization{id: b.ID, root: s.actors.Root, gone: make(chan struct{}), reading: make(chan struct{}, 1)}
 	a := &optimizationActor{handle: o, plan: b.Plan, fault: b.Fault, log: s.log, onFault: s.onFault, account: b.Account}
 	a.begin(b.State)
 	a.publish()
@@ -150,17 +151,20 @@ func (o *Optimization) Digest() <-chan Captured {
 	return reply
 }
 
-// Observations returns what was counted as of the latest write.
+// Observations returns what was counted as of the latest write. Readers take turns.
 func (o *Optimization) Observations(ctx context.Context) (Observations, error) {
 	reply := make(chan Observations, 1)
-	o.root.Send(o.pid, observations{reply})
-	select {
-	case r := <-reply:
-		return r, r.Err
-	case <-o.gone:
-		return Observations{}, optimization.NotFound(o.id)
-	case <-ctx.Done():
-		return Observations{}, ctx.Err()
+	for turn := o.reading; ; turn = nil {
+		select {
+		case turn <- struct{}{}:
+			o.root.Send(o.pid, observations{func(r Observations) { <-o.reading; reply <- r }})
+		case r := <-reply:
+			return r, r.Err
+		case <-o.gone:
+			return Observations{}, optimization.NotFound(o.id)
+		case <-ctx.Done():
+			return Observations{}, ctx.Err()
+		}
 	}
 }
 
@@ -201,17 +205,9 @@ func (a *optimizationActor) Receive(ctx actor.Context) {
 	case *RecordEvents:
 		a.write(msg.Index, msg.Pending, func() error { a.record(msg); return nil })
 	case *MarkObservations:
-		a.write(msg.Index, msg.Pending, func() error {
-			table, seen := a.learned.Mark(msg.At)
-			msg.Reply <- Observations{Table: table, Seen: seen}
-			return nil
-		})
-		if a.fault != nil {
-			select {
-			case msg.Reply <- Observations{Err: a.fault.Err()}:
-			default: // it had answered before
-			}
-		}
+		a.survey(msg.Index, msg.At, func(o Observations) { msg.Reply <- o })
+		a.publish()
+		msg.Pending.Done()
 	case *InstallTrained:
 		a.write(msg.Index, msg.Pending, func() error { return a.learned.Install(msg.State, msg.Arms) })
 	case *ForgetTrained:
@@ -222,7 +218,7 @@ func (a *optimizationActor) Receive(ctx actor.Context) {
 	case *ForgetVisitors:
 		a.write(msg.Index, msg.Pending, func() error { a.forgetVisitors(msg); return nil })
 	case observations:
-		msg.reply <- a.counted()
+		a.survey(0, 0, msg.reply)
 	case capture:
 		msg.reply <- a.captured(func() []byte { return a.learned.Append([]byte{}) })
 	case digest:
@@ -301,17 +297,28 @@ func (a *optimizationActor) publish() {
 	}
 }
 
-func (a *optimizationActor) counted() (o Observations) {
+// survey replies once with what was counted by a time. Another goroutine looks at the visitors:
+// that can take seconds, and the writes of all tenants wait for those in this mailbox.
+func (a *optimizationActor) survey(index uint64, at int64, reply func(Observations)) {
+	var finish func() *attribution.Table
+	var o Observations
 	if a.fault == nil {
-		a.guard(0, func() error {
-			o.Table, o.Seen = a.learned.Counted(), a.handle.published.Load().View.Seen
-			return nil
-		})
+		a.guard(index, func() error { finish, o.Seen = a.learned.Survey(at); return nil })
 	}
 	if a.fault != nil {
-		o = Observations{Err: a.fault.Err()}
+		reply(Observations{Err: a.fault.Err()})
+		return
 	}
-	return o
+	go func() {
+		defer func() {
+			if r := recover(); r != nil { // it has changed nothing, so this is no fault
+				a.log.Error().Str("optimization", a.handle.id).Bytes("stack", debug.Stack()).Msgf("the count of the observations panicked: %v", r)
+				o.Err = fmt.Errorf("actors: count the observations: panic: %v", r)
+			}
+			reply(o)
+		}()
+		o.Table = finish()
+	}()
 }
 
 func (a *optimizationActor) captured(state func() []byte) (c Captured) {

@@ -122,7 +122,8 @@ func recordOne(l *optimization.Learned, plan *optimization.Plan, rng *rand.Rand,
 func trainings(ctx context.Context, rounds int, l *optimization.Learned, plan *optimization.Plan, now int64) (seconds []float64, err error) {
 	for round := range rounds {
 		from := time.Now()
-		table, _ := l.Mark(now)
+		finish, _ := l.Survey(now)
+		table := finish()
 		trained, err := posterior.Train(ctx, plan.Space, plan.Model, plan.Reward, table.Observed(), posterior.Options{Seed: uint64(round), Weighted: table.Weighted()})
 		if err != nil {
 			return nil, fmt.Errorf("bench: %w", err)

@@ -211,6 +211,11 @@ func (j *Journey) Forget(t *Table, before int64) {
 	j.touches = slices.Delete(j.touches, 0, touches)
 }
 
+// hasOld reports whether Forget has something to drop.
+func (j *Journey) hasOld(rules *Rules, before int64) bool {
+	return len(j.gains) > 0 && j.gains[0].At < before || len(j.touches) > 0 && j.touches[0].At < before-rules.Window
+}
+
 // Empty reports whether nothing is remembered.
 func (j *Journey) Empty() bool { return len(j.touches) == 0 && len(j.gains) == 0 }
 

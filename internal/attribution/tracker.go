@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/wire"
 )
@@ -17,8 +18,9 @@ type Tracker struct {
 	table    *Table
 	visitors map[string]*Journey
 	now      int64
-	closed   int64 // events before it are too late
-	events   int   // remembered
+	closed   int64        // events before it are too late
+	events   int          // remembered
+	surveys  atomic.Int32 // that have begun and not ended
 }
 
 // NewTracker returns a tracker that has seen nothing.
@@ -55,12 +57,18 @@ func (t *Tracker) Reward(visitor string, r Reward, now int64) Outcome {
 	return outcome
 }
 
+// journey returns a visitor's journey, to be changed. While a survey may read it, a copy takes its place.
 func (t *Tracker) journey(visitor string) *Journey {
 	j := t.visitors[visitor]
-	if j == nil {
+	switch {
+	case j == nil:
 		j = new(Journey)
-		t.visitors[strings.Clone(visitor)] = j
+	case t.surveys.Load() > 0:
+		j = &Journey{slices.Clone(j.touches), slices.Clone(j.gains), j.totals}
+	default:
+		return j
 	}
+	t.visitors[strings.Clone(visitor)] = j
 	return j
 }
 
@@ -79,16 +87,25 @@ func (t *Tracker) TurnBack(now int64) {
 
 // Table returns a copy of what was counted up to now. It looks at every visitor that
 // is remembered.
-func (t *Tracker) Table(now int64) *Table {
+func (t *Tracker) Table(now int64) *Table { return t.Survey(now)() }
+
+// Survey is Table in two steps. The slow one is finish, which must be called once. Any goroutine
+// may do that, while the tracker takes further events.
+func (t *Tracker) Survey(now int64) (finish func() *Table) {
 	t.Advance(now)
 	table := t.table.clone()
 	table.now, table.closed = t.now, min(t.closed, t.now-t.rules.Window)
-	for _, j := range t.visitors {
-		table.survey(j)
+	journeys := slices.AppendSeq(make([]*Journey, 0, len(t.visitors)), maps.Values(t.visitors))
+	t.surveys.Add(1)
+	return func() *Table {
+		defer t.surveys.Add(-1)
+		for _, j := range journeys {
+			table.survey(j)
+		}
+		table.curves = table.ownCurves()
+		table.refunds.estimate()
+		return table
 	}
-	table.curves = table.ownCurves()
-	table.refunds.estimate()
-	return table
 }
 
 // Events returns how many exposures and rewards are remembered.
@@ -117,7 +134,11 @@ func (t *Tracker) Forget(before int64) {
 	t.closed = max(t.closed, min(before, t.now-t.rules.Window))
 	t.events = 0
 	for visitor, j := range t.visitors {
-		if j.Forget(t.table, t.closed); j.Empty() {
+		if j.hasOld(&t.rules, t.closed) {
+			j = t.journey(visitor)
+			j.Forget(t.table, t.closed)
+		}
+		if j.Empty() {
 			delete(t.visitors, visitor)
 		}
 		t.events += j.events()
@@ -130,7 +151,7 @@ func (t *Tracker) ForgetVisitor(visitor string) {
 	if j := t.visitors[visitor]; j != nil {
 		t.events -= j.events()
 		t.table.firstPeriodOnly = false // it is not stored, so a node that restarted has false
-		j.Forget(t.table, math.MaxInt64)
+		t.journey(visitor).Forget(t.table, math.MaxInt64)
 		delete(t.visitors, visitor)
 	}
 }

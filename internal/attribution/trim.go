@@ -9,7 +9,10 @@ import "slices"
 // The first reward that was credited stays with its exposure, so a visitor who converted still has.
 // The latest exposure stays too, for the rewards that follow it. So most must be 3 or more.
 func (t *Tracker) Trim(visitor string, most int) (dropped int) {
-	for j := t.visitors[visitor]; j != nil && j.events() > most; dropped++ {
+	if t.EventsOf(visitor) <= most {
+		return 0
+	}
+	for j := t.journey(visitor); j.events() > most; dropped++ {
 		j.dropOldest(t.table)
 		t.events--
 	}

@@ -171,15 +171,10 @@ func (l *Learned) forget(now int64) {
 // lookAgain has it looked again when half of the room is used up.
 func (l *Learned) lookAgain() { l.lookAt = (l.tracker.Events() + l.limit) / 2 }
 
-// Mark moves the time on and returns a copy of what was counted, and how many
-// exposures were recorded.
-func (l *Learned) Mark(now int64) (*attribution.Table, uint64) {
-	return l.tracker.Table(now), l.seen
-}
-
-// Counted returns a copy of what was counted as of the latest event.
-func (l *Learned) Counted() *attribution.Table {
-	return l.tracker.Table(0) // the time does not go back
+// Survey moves the time on, never back, and begins a copy of what was counted: see
+// attribution.Tracker.Survey. seen is how many exposures were recorded.
+func (l *Learned) Survey(now int64) (finish func() *attribution.Table, seen uint64) {
+	return l.tracker.Survey(now), l.seen
 }
 
 // Install puts a training's result in place, in its binary form.

@@ -210,7 +210,8 @@ func grown(t testing.TB, events int) *Learned {
 
 func (l *Learned) train(t testing.TB) *Learned {
 	t.Helper()
-	table, _ := l.Mark(2_000_000_000_000)
+	finish, _ := l.Survey(2_000_000_000_000)
+	table := finish()
 	trained, err := posterior.Train(t.Context(), l.plan.Space, l.plan.Model, l.plan.Reward, table.Observed(), posterior.Options{Draws: 64})
 	if err != nil {
 		t.Fatal(err)
@@ -333,7 +334,8 @@ func TestWhatIsRememberedIsBounded(t *testing.T) {
 	if v.Events != 1 || v.Sticky.Len() != 1 {
 		t.Errorf("%d events and %d visitors are remembered, want 1 and 1", v.Events, v.Sticky.Len())
 	}
-	table, seen := l.Mark(at + 24*hour)
+	finish, seen := l.Survey(at + 24*hour)
+	table := finish()
 	if want := uint64(l.limit + 1); table.Exposures() != want || seen != want {
 		t.Errorf("%d exposures are counted of %d, want %d", table.Exposures(), seen, want)
 	}
@@ -365,7 +367,8 @@ func TestAYoungOptimizationLearnsTheTrueRates(t *testing.T) {
 			record(Event{Visitor: visitor, IsReward: true, Reward: attribution.Reward{At: came, Value: 1_000_000}}, came)
 		}
 	}
-	table, _ := l.Mark(hour)
+	finish, _ := l.Survey(hour)
+	table := finish()
 	trained, err := posterior.Train(t.Context(), plan.Space, posterior.MAB, posterior.Bool, table.Observed(), posterior.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -15,12 +15,12 @@ import (
 const bodyShare = 8
 
 // BodyMemory returns how many bytes the bodies of all requests may take on a node that has
-// memory bytes (0: not known). The largest body has room on any node.
+// memory bytes (0: not known). On any node the largest body has room, and leaves a third to others.
 func BodyMemory(memory int64) int64 {
 	if memory == 0 {
 		return 256 << 20
 	}
-	return max(memory/bodyShare, maxImport)
+	return max(memory/bodyShare, maxImport*3/2)
 }
 
 // bodyBudget bounds the memory of all bodies that arrive or are worked on: whoever may send one

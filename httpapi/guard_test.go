@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/rs/zerolog"
 )
 
@@ -356,5 +358,12 @@ func TestAcceptsAgainWhenThereAreFileDescriptors(t *testing.T) {
 	ln.Close()
 	if _, err := limited.Accept(); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("of a closed listener: got %v, want net.ErrClosed", err)
+	}
+}
+
+func TestTheLargestBodyLeavesRoomOnASmallNode(t *testing.T) {
+	b := &bodyBudget{most: BodyMemory(512 << 20), refused: prometheus.NewCounter(prometheus.CounterOpts{})}
+	if !b.take(sender{1, 2}, 0, maxImport) || !b.take(sender{3, 4}, 0, 16<<20) {
+		t.Errorf("got no room beside %d bytes, want some for another tenant", b.used.Load())
 	}
 }

@@ -171,7 +171,7 @@ func (c *Config) parts() (server httpapi.Config, eng engine.Config, err error) {
 	if eng, err = c.engineConfig(); err != nil {
 		return server, eng, err
 	}
-	server.BodyMemory = max(httpapi.BodyMemory(eng.MaxMemory), int64(server.MaxBody))
+	server.BodyMemory = max(httpapi.BodyMemory(eng.MaxMemory), int64(server.MaxBody)*3/2)
 	for i, key := range operatorKeys {
 		*[...]*string{&eng.OperatorKey, &eng.SecondOperatorKey}[i] = key
 	}

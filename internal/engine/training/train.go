@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -158,8 +159,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if err != nil {
 		return err
 	}
-	trained.Metrics.Warnings = append(warnings(&spec, &trained.Metrics), firstContactWarnings(&spec)...)
-	trained.Metrics.Warnings = append(trained.Metrics.Warnings, paused.warnings()...)
+	trained.Metrics.Warnings = slices.Concat(warnings(&spec, &trained.Metrics), trained.Metrics.Warnings, firstContactWarnings(&spec), paused.warnings())
 	if s.Level() < command.LevelEvidence {
 		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.EvidenceOf(&rec.Model, &spec).Blends())...)
 	}

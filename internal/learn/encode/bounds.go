@@ -1,8 +1,11 @@
 package encode
 
 import (
+	"fmt"
 	"math"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/praetor-engine/praetor/internal/wire"
 )
@@ -48,7 +51,39 @@ const (
 // widestGap times what it has. Few values beyond a gap are outliers or codes;
 // many belong to the field. The bounds leave margin widths on both sides for what the
 // sample does not have.
-func FindBounds(sample []float64, margin float64) Bounds {
+func FindBounds(sample []float64, margin float64) Bounds { return findBounds(sample, margin, false) }
+
+// FindBoundsWithUsualCodes is FindBounds where a code must also look like one: 199 among small prices
+// is a price. A learner that runs on every node cannot change to it without a new level of the log.
+func FindBoundsWithUsualCodes(sample []float64, margin float64) Bounds {
+	return findBounds(sample, margin, true)
+}
+
+// usualCode reports whether people write x for "unknown": 0, -1, 998, 8888, 100000, 65535, and the like.
+func usualCode(x float64) bool {
+	if x <= 0 || x >= 1e9 {
+		return true
+	}
+	n := uint64(x)
+	digits := strconv.FormatUint(n, 10)
+	return strings.HasPrefix(digits, "99") || n > 100 && (strings.Trim(digits, digits[:1]) == "" || n&(n+1) == 0) || n > 1000 && strings.TrimRight(digits, "0") == "1"
+}
+
+// CodeWarnings names the values of a field that count as missing, if they are 1 % of its sample or more.
+func (b *Bounds) CodeWarnings(field string, sample []float64) []string {
+	missing := slices.DeleteFunc(slices.Clone(sample), func(x float64) bool { _, ok := b.Take(x); return ok })
+	if len(missing) == 0 || 100*len(missing) < len(sample) {
+		return nil
+	}
+	slices.Sort(missing)
+	return []string{fmt.Sprintf("%.64s often has the value %v, far from its others; it counts as missing, like a code for \"unknown\"; "+
+		"if it is a real value, the scores for it are wrong: send the field as a text; if not, send null", field, missing[len(missing)/2])}
+}
+
+// MaxCodeWarnings is how many of them a training returns.
+const MaxCodeWarnings = 5
+
+func findBounds(sample []float64, margin float64, usual bool) Bounds {
 	n := len(sample)
 	if n < leastBounded {
 		return Unbounded()
@@ -63,12 +98,12 @@ func FindBounds(sample []float64, margin float64) Bounds {
 		width := sample[high] - sample[low]
 		above, below := sample[high+1:], sample[:low]
 		switch {
-		case len(above) > 0 && (above[0]-sample[high] <= widestGap*width || belong(above, n)):
+		case len(above) > 0 && (above[0]-sample[high] <= widestGap*width || belong(above, n, usual)):
 			high++
-		case len(below) > 0 && (sample[low]-below[len(below)-1] <= widestGap*width || belong(below, n)):
+		case len(below) > 0 && (sample[low]-below[len(below)-1] <= widestGap*width || belong(below, n, usual)):
 			low--
 		default:
-			b.LowMissing, b.HighMissing = areCodes(below), areCodes(above)
+			b.LowMissing, b.HighMissing = areCodes(below, usual), areCodes(above, usual)
 			b.Low, b.High = Finite(sample[low]-float64(margin*width)), Finite(sample[high]+float64(margin*width))
 			return b
 		}
@@ -112,20 +147,21 @@ func core(sorted []float64) (low, high int) {
 
 // belong reports whether the values beyond a gap are too many to be outliers or
 // codes among n.
-func belong(values []float64, n int) bool {
+func belong(values []float64, n int, usual bool) bool {
 	share := float64(len(values)) / float64(n)
-	return share > codeShare || share > outlierShare && !areCodes(values)
+	return share > codeShare || share > outlierShare && !areCodes(values, usual)
 }
 
-// areCodes reports whether the sorted values are one or two values that repeat.
-func areCodes(values []float64) bool {
+// areCodes reports whether the sorted values are one or two values that repeat, and a usualCode if that is asked for.
+func areCodes(values []float64, usual bool) bool {
 	different := 0
 	for i := range values {
 		if i == 0 || values[i] != values[i-1] {
 			different++
 		}
 	}
-	return different > 0 && different <= codes && len(values) > different
+	return different > 0 && different <= codes && len(values) > different &&
+		(!usual || usualCode(values[0]) || usualCode(values[len(values)-1]))
 }
 
 // The bits of Missing.

@@ -84,3 +84,16 @@ func TestBoundsOfFewOrEqualValues(t *testing.T) {
 		t.Errorf("bounds of huge values: %+v", b)
 	}
 }
+
+func TestAFrequentFarValueIsACodeOnlyIfItLooksLikeOne(t *testing.T) {
+	for far, isCode := range map[float64]bool{199: false, 365: false, 1000: false, 2500: false, 999: true, 9998: true, 8888: true, 1e6: true, 65535: true, -999: true} {
+		values := draw(1000, 1, 0.12, far, func(r *rand.Rand) float64 { return float64(9 + 3*r.IntN(3)) })
+		b := FindBoundsWithUsualCodes(values, 0.25)
+		if v, ok := b.Take(far); ok == isCode || ok && v != far {
+			t.Errorf("%v counts as %v, %v", far, v, ok)
+		}
+		if got := b.CodeWarnings("price", values); (len(got) == 1) != isCode {
+			t.Errorf("%v: got the warnings %q", far, got)
+		}
+	}
+}

@@ -145,7 +145,7 @@ func (fp *fieldProfile) numeric() bool { return !fp.codes && fp.numbers > fp.tex
 // outlier or a code for "unknown", mean and deviation become those of the sampled
 // values within.
 func (fp *fieldProfile) bound() encode.Bounds {
-	b := encode.FindBounds(fp.sample.Values, margin)
+	b := encode.FindBoundsWithUsualCodes(fp.sample.Values, margin)
 	if fp.least >= b.Low && fp.most <= b.High {
 		return b
 	}

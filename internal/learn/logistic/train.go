@@ -7,6 +7,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/learn/encode"
 	"github.com/praetor-engine/praetor/internal/learn/examplecache"
 )
 
@@ -32,6 +33,7 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if err != nil {
 		return learn.Trained{}, err
 	}
+	metrics.Warnings = t.warnings
 	state := t.d.fold(t.m).append(nil)
 	if _, err := decodeState(string(state)); err != nil { // a number that is not finite
 		return learn.Trained{}, &decision.Error{
@@ -54,6 +56,7 @@ type training struct {
 	// remember is how many bytes of rows may be kept from the first scan to spare
 	// the second.
 	remember int
+	warnings []string
 }
 
 // The shares of a training's work, for its progress.
@@ -88,6 +91,11 @@ func (t *training) read(ctx context.Context, spec *learn.Spec, src learn.Source)
 	}
 	places := newLayout(p, t.rng)
 	t.d = newDesign(p, &t.cfg.crosses, t.opts.PlainSets)
+	for i := range t.d.columns {
+		if c := &t.d.columns[i]; c.numeric && len(t.warnings) < encode.MaxCodeWarnings {
+			t.warnings = append(t.warnings, c.bounds.CodeWarnings(c.name, p.fields[c.name].sample.Values)...)
+		}
+	}
 	// Half a row more of each class keeps the log-odds finite in a part without
 	// positives (Anscombe, On estimating binomial response relations, 1956).
 	t.base = math.Log((float64(p.positives) + 0.5) / (float64(p.rows-p.positives) + 0.5))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/learn/encode"
 	"github.com/praetor-engine/praetor/internal/learn/examplecache"
 )
 
@@ -50,6 +51,11 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if trained.Metrics.Evaluation == learn.EvaluationHoldout && all.offers() > 1 && cfg.l1 == 0 && cfg.l2 == 0 {
 		if err := refine(ctx, all, fitting, src, &trained, &opts); err != nil {
 			return learn.Trained{}, err
+		}
+	}
+	for i := range all.fields {
+		if f := &all.fields[i]; f.number != nil && f.number.scaled != nil && len(trained.Metrics.Warnings) < encode.MaxCodeWarnings {
+			trained.Metrics.Warnings = append(trained.Metrics.Warnings, f.number.bounds.CodeWarnings(f.name, f.number.sample.Values)...)
 		}
 	}
 	opts.Report(1)

@@ -418,6 +418,16 @@ test("an offer that suits one channel is compared at the mix of the shop", (t) =
   assert.ok(got.better.named >= 95 && got.better.ahead >= 95 && got.betterInApp.named >= 90);
 });
 
+test("an offer does not win because a better one repeats its impressions", () => {
+  const report = tenant(generator(18), (id) => ({ web: [400, { A: 0.08, B: 0.16, C: 0.1 }[id]] })), all = report(7);
+  const repeat = (o) => Object.assign(o, { impressions: o.responses, responses: o.positives, doubts: { repeatedImpressions: o.responses * 2 / 3 } });
+  assert.equal(leader(all, report(2)).winner.offerId, "B");
+  repeat(all.data.find((o) => o.offerId === "A"));
+  assert.equal(leader(all, report(2)).rival.offerId, "A");
+  repeat(all.data.find((o) => o.offerId === "B"));
+  assert.equal(leader(all, report(2)).winner.offerId, "B");
+});
+
 test("an offer does not win against one that it never met, by beating a poor neighbour", () => {
   const shop = { shoes: { web: [300, 0.16] }, bags: { web: [300, 0.1] }, warranty: { till: [300, 0.03] }, card: { till: [600, 0.005] } };
   const report = tenant(generator(17), (id) => shop[id], Object.keys(shop)), { winner, rival } = leader(report(7), report(2));

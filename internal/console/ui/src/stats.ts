@@ -257,7 +257,8 @@ export function merit(offer: Count, expectedShare: number): number {
   return (offer.positives + prior) / (expectedShare * contacts(offer) + prior);
 }
 
-export interface Offer extends Periods { offerId: string; categoryId?: string; days?: Count[] }
+export interface Offer extends Periods { offerId: string; categoryId?: string; days?: Count[]; doubts?: Doubts }
+export interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
 /** The answers of a week. Days come newest first; `data` has the first hundred offers; `ofChannels` the reports of single channels. */
 export interface Week<T extends Offer> {
   total: Count; previous: Count; days: Count[]; channels?: Channel[]; previousChannels?: Channel[]; data: T[]; pagination: { total: number; hasMore: boolean };
@@ -452,6 +453,10 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
   const didBetter = (o: T) => before(o).some((of, i) => beats(of) && !behind(of, before(winner)[i]));
   const rival = ranked.find((o) => o !== winner && (doubted(o) ? ahead(o) || beats(o) || didBetter(o) : (ahead(o) && o.positives >= winner.positives) || elsewhere(o)));
   if (rival) return { rival };
+  // Repeats put an offer behind, too. All offers may have them, so the winner's are taken out as well.
+  const withoutRepeats = (o: T) => ranks.get(o)! * contacts(o) / Math.max(1, o.responses, contacts(o) - (o.doubts?.repeatedImpressions ?? 0));
+  const repeated = ranked.find((o) => !ahead(o) && o.doubts?.repeatedImpressions && withoutRepeats(o) > withoutRepeats(winner));
+  if (repeated) return { rival: repeated };
   const atMix = (o: T) => base.atMix(o)?.share ?? NaN, crossing = base.byChannel && ranked.find((o) => betterIn(o, winner).length > 0 && atMix(o) > atMix(winner));
   return crossing ? { rival: crossing, suits: winner } : { winner };
 }

@@ -7,12 +7,11 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { age, alike, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count } from "./stats";
+import { age, alike, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, latest, mostResults, openTest, resultsOf, resultsOfOptimization, unused, type Conclusion } from "./verdict";
 
 interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number; doubts?: Doubts }
-interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
 interface Offer extends Figures { offerId: string; name: string; categoryId: string; previous: Figures; channels?: Channel[]; previousChannels?: Channel[]; days?: Count[] }
 interface Offers {
   total: Figures; previous: Figures; days: (Figures & { date: string })[]; // newest first

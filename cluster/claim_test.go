@@ -71,7 +71,7 @@ func TestClusterWithDataIsNotStoppedByAnOldNode(t *testing.T) {
 	t.Parallel()
 	for name, revive := range map[string]func(*testing.T, *Config){
 		"recovered": func(t *testing.T, cfg *Config) {
-			_, err := Recover(cfg.DataDir, false, []byte("first"), 0, testLog(t))
+			_, err := Recover(cfg.DataDir, false, firstCommand, testLog(t))
 			must(t, err)
 		},
 		"restored": func(t *testing.T, cfg *Config) {
@@ -111,7 +111,7 @@ func TestFoundersOfTwoClustersAreReported(t *testing.T) {
 		}
 		c.stop(t, i)
 	}
-	_, err := Recover(c.cfgs[2].DataDir, false, []byte("first"), 0, testLog(t))
+	_, err := Recover(c.cfgs[2].DataDir, false, firstCommand, testLog(t))
 	must(t, err)
 	var nodes []*Node
 	for _, cfg := range c.cfgs {
@@ -132,3 +132,5 @@ func TestEveryMemberLearnsTheClustersID(t *testing.T) {
 	must(t, n1.Join(t.Context(), Peer{ID: "n2", Address: second.Listen}, true))
 	eventually(t, "the cluster's id at n2", func() bool { return n2.Status().Cluster == n1.Status().Cluster })
 }
+
+func firstCommand(int64) ([]byte, uint8, error) { return []byte("first"), 0, nil }

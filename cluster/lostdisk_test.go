@@ -12,7 +12,6 @@ import (
 
 	"github.com/praetor-engine/praetor/cluster/datadir"
 	"github.com/praetor-engine/praetor/cluster/logentry"
-	"github.com/praetor-engine/praetor/internal/decision"
 )
 
 // kill ends a node as kill -9 would: what it comes back with is a copy of what its
@@ -135,15 +134,16 @@ func TestTwoLostDisks(t *testing.T) {
 			c.noneIsReady(t, lost, "with other data")
 
 			c.stop(t, left)
-			barrier := logentry.Encode(nil, logentry.Header{})
 			r, err := datadir.Recover(c.cfgs[left].DataDir, true, barrier, zerolog.Nop())
 			if err != nil || r.NodeID != c.cfgs[left].NodeID || r.Index < last.Index || len(r.Removed) != 2 {
 				t.Errorf("got %+v, %v, want n%d with entry %d and the others removed", r, err, left+1, last.Index)
 			}
 			_, err = datadir.Recover(c.cfgs[left].DataDir, false, barrier, zerolog.Nop())
 			must(t, err)
-			if _, err = datadir.Recover(c.cfgs[left].DataDir, false, barrier, zerolog.Nop()); decision.KindOf(err) != decision.KindConflict {
-				t.Errorf("got %v, want a node alone refused", err)
+			_, err = datadir.Recover(c.cfgs[left].DataDir, false, barrier, zerolog.Nop())
+			must(t, err)
+			if l, err := datadir.ReadLost(c.cfgs[left].DataDir); err != nil || len(l.IDs) != 2 {
+				t.Errorf("after a second run: got %+v, %v, want the two lost members", l, err)
 			}
 			c.start(t, left)
 			for _, i := range lost {
@@ -270,4 +270,19 @@ func TestAppliedEntriesAreNotReplaced(t *testing.T) {
 	}
 	var l raft.Log
 	must(t, n.dir.Log.GetLog(last.Index, &l))
+
+	// Nor after a restart, when the leader would send a snapshot.
+	_ = n.Close(t.Context()) // it has failed
+	if _, err := Open(cfg, &counter{}, testLog(t)); err == nil || !strings.Contains(err.Error(), "the only copy") {
+		t.Fatalf("got %v, want the start refused", err)
+	}
+	_, err = datadir.Recover(cfg.DataDir, false, barrier, zerolog.Nop())
+	must(t, err)
+	n = open(t, cfg, &counter{})
+	ready(t, n)
+	if got := n.AppliedIndex(); got < last.Index {
+		t.Errorf("after the recovery: got entry %d, want %d at least", got, last.Index)
+	}
 }
+
+func barrier(int64) ([]byte, error) { return logentry.Encode(nil, logentry.Header{}), nil }

@@ -22,9 +22,12 @@ type Recovered = datadir.Recovered
 
 // Recover makes a stopped node the only member of a new cluster that has all its data,
 // when the disks of a majority are lost. See datadir.Recover. A dry run changes nothing.
-// The new cluster applies the command first, of that level, before anything that is proposed.
-func Recover(dataDir string, dry bool, first []byte, level uint8, log zerolog.Logger) (Recovered, error) {
-	return datadir.Recover(dataDir, dry, logentry.Encode(nil, logentry.Header{Level: level}, first), log)
+// The new cluster applies the command that first returns, of that level, before anything that is proposed.
+func Recover(dataDir string, dry bool, first func(last int64) (command []byte, level uint8, err error), log zerolog.Logger) (Recovered, error) {
+	return datadir.Recover(dataDir, dry, func(last int64) ([]byte, error) {
+		command, level, err := first(last)
+		return logentry.Encode(nil, logentry.Header{Level: level}, command), err
+	}, log)
 }
 
 // Backup takes a snapshot of what this node has applied and returns it as a

@@ -36,10 +36,12 @@ import (
 //	peer-marks  how far the other members had applied the log, see PeerMarks
 //	raft.db     the log, and Raft's term and vote
 //	snapshots/  see package snapshot
+//	refused-leader  why the node stopped, see rememberRefusal
 //	restore.tmp a restore began; it is finished when node.json is there
 const (
 	lockName      = "LOCK"
 	restoreName   = "restore.tmp"
+	refusalName   = "refused-leader"
 	IdentityName  = "node.json"
 	HighWaterName = "high-water"
 	PeerMarksName = "peer-marks"
@@ -89,7 +91,7 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 			err = errors.Join(err, d.Close())
 		}
 	}()
-	if err := checkRestored(path); err != nil {
+	if err := errors.Join(checkRestored(path), checkRefusal(path)); err != nil {
 		return nil, err
 	}
 	if d.Owner, err = bindIdentity(path, o.NodeID, o.FoundsAlone); err != nil {
@@ -112,8 +114,9 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 	if err := os.RemoveAll(filepath.Join(path, restoreName)); err != nil { // of a restore that was killed at its end
 		return nil, err
 	}
-	d.Snapshots = &Snapshots{Store: store, high: d.HighWater, applied: d.applied, fail: o.Fail, start: d.Start.Snapshot}
-	d.Log.KeepAfter, d.Log.Applied, d.Log.OnFail = d.Snapshots.keepAfter, d.applied, o.Fail
+	fail := func(err error) { o.Fail(rememberRefusal(path, err)) }
+	d.Snapshots = &Snapshots{Store: store, high: d.HighWater, applied: d.applied, fail: fail, start: d.Start.Snapshot}
+	d.Log.KeepAfter, d.Log.Applied, d.Log.OnFail = d.Snapshots.keepAfter, d.applied, fail
 	return d, nil
 }
 

@@ -59,12 +59,13 @@ func errOtherNode(dir, owner, nodeID string) error {
 	return decision.Errorf(decision.KindInternal, "data directory %s belongs to node %q, got node id %q; use that id, or another directory", dir, owner, nodeID)
 }
 
-// Check refuses the directory of another node, and one whose restore is not finished. It writes nothing.
+// Check refuses the directory of another node, one whose restore is not finished, and one that
+// has refused a leader. It writes nothing.
 func Check(dir, nodeID string) error {
 	if owner, err := readIdentity(dir); err == nil && owner.ID != nodeID {
 		return errOtherNode(dir, owner.ID, nodeID)
 	}
-	return checkRestored(dir)
+	return errors.Join(checkRestored(dir), checkRefusal(dir))
 }
 
 // readIdentity returns the node that a directory belongs to.

@@ -30,8 +30,11 @@ type Recovered struct {
 //
 // What only the lost disks had is lost. An entry that was being written when they were
 // lost may count now. A dry run ends before anything is written.
-// first is the data of the new cluster's first entry, see package logentry.
-func Recover(dataDir string, dry bool, first []byte, log zerolog.Logger) (r Recovered, err error) {
+// A node alone can be recovered too, after its volume was put back.
+//
+// first returns the data of the new cluster's first entry, see package logentry. It gets the time of
+// the last entry in Unix milliseconds, 0 if there is none.
+func Recover(dataDir string, dry bool, first func(last int64) ([]byte, error), log zerolog.Logger) (r Recovered, err error) {
 	if _, err := os.Stat(filepath.Join(dataDir, logstore.FileName)); err != nil {
 		return r, decision.Errorf(decision.KindNotFound, "%s has no log of a node: %v", dataDir, err)
 	}
@@ -70,10 +73,19 @@ func Recover(dataDir string, dry bool, first []byte, log zerolog.Logger) (r Reco
 	if err != nil {
 		return r, err
 	}
-	if err := (Lost{r.Removed, at}).write(dataDir); err != nil {
+	entry, err := first(at)
+	if err != nil {
 		return r, err
 	}
-	return r, r.leaveAlone(owner, logs, address, first)
+	if len(r.Removed) > 0 { // a second run keeps the list of the first
+		if err := (Lost{r.Removed, at}).write(dataDir); err != nil {
+			return r, err
+		}
+	}
+	if err := r.leaveAlone(owner, logs, address, entry); err != nil {
+		return r, err
+	}
+	return r, os.RemoveAll(filepath.Join(dataDir, refusalName))
 }
 
 // check says whether the node can be recovered, and returns its address.
@@ -85,11 +97,8 @@ func (r *Recovered) check(owner *Owner, members raft.Configuration) (address raf
 			r.Removed = append(r.Removed, string(s.ID))
 		}
 	}
-	switch {
-	case owner.NoVote.Load() || address == "":
+	if owner.NoVote.Load() || address == "" {
 		return "", decision.Errorf(decision.KindConflict, "node %s was not a member of a cluster yet, and may lack much of what the others had; recover another one", owner.ID)
-	case len(r.Removed) == 0:
-		return "", decision.Errorf(decision.KindConflict, "node %s is the only member of its cluster; start it", owner.ID)
 	}
 	return address, nil
 }

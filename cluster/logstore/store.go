@@ -347,8 +347,12 @@ func (s *Store) delete(from, to uint64) error {
 
 // RolledBack is the error of a leader that wants this node to lose what it has applied.
 func RolledBack(what string, applied uint64) error {
-	return decision.Errorf(decision.KindInternal, "the leader wants to %s, but this node has applied entry %d: the leader lacks committed entries, as after the loss of several disks. Nothing was changed here; keep this data directory, and see praetor cluster recover", what, applied)
+	e := decision.Errorf(decision.KindInternal, "the leader wants to %s, but this node has applied entry %d", what, applied)
+	return fmt.Errorf("%w: %w", e, ErrRolledBack)
 }
+
+// ErrRolledBack is in every error of RolledBack.
+var ErrRolledBack = errors.New("the leader lacks committed entries, as after the loss of several disks. Nothing was changed here; keep this data directory, and see praetor cluster recover")
 
 // Set implements raft.StableStore.
 func (s *Store) Set(key, value []byte) error {

@@ -369,3 +369,28 @@ func TestRecoveryUsesNoIDAgain(t *testing.T) {
 		t.Errorf("after a restart: %+v, want %+v", got, want)
 	}
 }
+
+// The volume of a node alone is put back twice.
+func TestASecondRecoveryUsesNoIDAgain(t *testing.T) {
+	t.Parallel()
+	old := fresh(t)
+	old.model("old", decision.Bayesian)
+	cursor := old.head()
+	old.stop()
+	for round := range 2 {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, os.DirFS(old.dir)); err != nil {
+			t.Fatal(err)
+		}
+		must(Recover(dir, false, zerolog.Nop()))
+		n := start(t, dir)
+		n.tenant = old.tenant
+		n.model("first", decision.Bayesian)
+		if got := n.head(); !cursor.Less(got) {
+			t.Errorf("recovery %d: the new event is %s, want one after %s", round, got, cursor)
+		}
+		n.model("second", decision.Bayesian)
+		cursor = n.head()
+		n.stop()
+	}
+}

@@ -23,10 +23,19 @@ func (c *Recover) Run(env *Environment) error {
 	if err != nil {
 		return err
 	}
+	if len(r.Removed) == 0 {
+		next := "If this is an older copy of its data, run this with --yes: new events then get no id that was used before."
+		if c.Yes {
+			next = "New events get new ids now: start it."
+		}
+		fmt.Fprintf(env.Out, "node %s has everything up to log index %d, and is the only member of its cluster\n%s\n", r.NodeID, r.Index, next)
+		return nil
+	}
 	lost := strings.Join(r.Removed, ", ")
 	fmt.Fprintf(env.Out, "node %s has everything up to log index %d of term %d; its cluster has %s too\n", r.NodeID, r.Index, r.Term, lost)
 	if !c.Yes {
-		fmt.Fprintf(env.Out, "With --yes it becomes the only member. Do it on one node alone, the one with the highest term and index, and only if most of the disks are lost for good.\n")
+		fmt.Fprintf(env.Out, "With --yes it becomes the only member. Do it on one node alone, and only if most of the disks are lost for good.\n"+
+			"Take a node whose volume was not put back from an older copy; of several, the one with the highest term, then index.\n")
 		return nil
 	}
 	fmt.Fprintf(env.Out, "It is the only member now: start it. Then start %s with empty data directories, and they join.\n", lost)

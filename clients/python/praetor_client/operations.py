@@ -633,11 +633,14 @@ def from_sklearn(session: Session, /, pipeline: Any, sample: pd.DataFrame, key: 
 
     The pipeline and the engine score the `sample`, and the model stays only if
     both say the same. NotPortable says what cannot be carried.
+
+    Like the pipeline, a later training crosses no inputs, unless `config` has `crosses`.
     """
     state = portable.logistic_state(pipeline, sample)
     portable.name_the_success(pipeline)
     expected = pipeline.predict_proba(sample)[:, 1]
-    body = _given(key=key, name=key, modelType="logistic_regression", modelState=state, config={"crosses": []}, **members)
+    config = {"crosses": [], **(members.pop("config", None) or {})}
+    body = _given(key=key, name=key, modelType="logistic_regression", modelState=state, config=config, **members)
     return (yield from _checked(session, MODELS, body, sample, expected, 1e-9))
 
 

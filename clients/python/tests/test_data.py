@@ -253,7 +253,7 @@ def test_sklearn_with_missing_values(client: Client, calls: pd.DataFrame) -> Non
         ("most frequent", make_pipeline(SimpleImputer(strategy="most_frequent"), OneHotEncoder()), ["contact"]),
     ])  # fmt: skip
     fitted = make_pipeline(columns, LogisticRegression(max_iter=2000)).fit(inputs, calls["y"])
-    client.from_sklearn(fitted, inputs, "missing")
+    assert client.from_sklearn(fitted, inputs, "missing", config={"seed": 7})["config"]["seed"] == 7
 
 
 @pytest.mark.parametrize("steps, of_training", [

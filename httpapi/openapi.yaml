@@ -5295,7 +5295,7 @@ components:
       required: [token]
       properties:
         token: {type: string, description: reward_token of the serve}
-        value: {type: number, format: double, default: 1, description: "above 0 for a `bool` reward, which is always a conversion"}
+        value: {type: number, format: double, description: "the amount, which a `numeric` reward needs. Absent or above 0 for a `bool` reward, which is always a conversion"}
     V2PageRewardAnswer:
       type: object
       required: [accepted, duplicate, meta]
@@ -5339,7 +5339,7 @@ components:
       properties:
         anonymous_id: {type: string, minLength: 1, maxLength: 255}
         name: {type: string, minLength: 1, maxLength: 255}
-        value: {type: [number, "null"], format: double, description: "1 unless given; at most 1e9 in magnitude. Above 0 for a `bool` reward, which is always a conversion"}
+        value: {type: [number, "null"], format: double, description: "1 unless given; at most 1e9 in magnitude. Above 0 for a `bool` reward, which is always a conversion. A `numeric` reward is rejected if this is null, or absent beside an unknown field"}
         timestamp: {type: [string, "null"], format: date-time, description: "now unless given; at most 24 hours ahead"}
         optimization_id: {type: [string, "null"], minLength: 1, maxLength: 255, description: every optimization with the reward unless given}
         idempotency_key: {type: [string, "null"], minLength: 1, maxLength: 255}

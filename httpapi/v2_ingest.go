@@ -117,7 +117,7 @@ func (rq *request) ingestEvents(rewards bool) []optimizations.IngestEvent {
 // ingestEvent reads one event. Its strings are the event's own, except for the ids,
 // which the log copies.
 func (rq *request) ingestEvent(reward bool) optimizations.IngestEvent {
-	e := optimizations.IngestEvent{Value: 1}
+	e, valued := optimizations.IngestEvent{Value: 1}, false
 	if !rq.enterObject() {
 		return e
 	}
@@ -144,13 +144,14 @@ func (rq *request) ingestEvent(reward bool) optimizations.IngestEvent {
 			}
 		default:
 			if reward {
-				rq.rewardField(&e)
+				valued = rq.rewardField(&e) || valued
 			} else {
 				rq.exposureField(&e)
 			}
 		}
 	}
 	if reward {
+		e.ValueLost = e.ValueLost && !valued
 		rq.need("anonymous_id", "name")
 	} else {
 		rq.need("anonymous_id", "optimization_id", "variant")
@@ -158,17 +159,23 @@ func (rq *request) ingestEvent(reward bool) optimizations.IngestEvent {
 	return e
 }
 
-func (rq *request) rewardField(e *optimizations.IngestEvent) {
+// rewardField reports whether it has read the value. A null may have been a NaN, and an unknown
+// field may be the value under another name.
+func (rq *request) rewardField(e *optimizations.IngestEvent) bool {
 	switch rq.key {
 	case "name":
 		e.RewardName = rq.str(1, maxName)
 	case "value":
 		if !rq.null() {
 			e.Value = rq.float()
+			return true
 		}
+		e.ValueLost = true
 	default:
 		rq.unknown()
+		e.ValueLost = true
 	}
+	return false
 }
 
 func (rq *request) exposureField(e *optimizations.IngestEvent) {

@@ -54,10 +54,10 @@ func (s *Server) preflight(ctx *fasthttp.RequestCtx) bool {
 
 // pageReward records the reward of a visitor by the token that came with the variant.
 func (s *Server) pageReward(rq *request) error {
-	token, value := "", 1.0
+	token, value, given := "", 1.0, false
 	if err := rq.form(fields{
 		"token": set(&token, ownText[string](&rq.decoder, 1, optimizations.MaxTokenLength)),
-		"value": rq.unlessNull(set(&value, rq.float)),
+		"value": rq.unlessNull(func() { value, given = rq.float(), true }),
 	}, "token"); err != nil {
 		return err
 	}
@@ -66,6 +66,7 @@ func (s *Server) pageReward(rq *request) error {
 	if err != nil {
 		return err
 	}
+	event.ValueLost = !given
 	r, receipt, err := s.engine.Optimizations.Ingest(rq.ctx, core.Write{Principal: rq.principal, RequestID: rq.id}, true, []optimizations.IngestEvent{event}, now)
 	if err != nil {
 		return err

@@ -69,3 +69,25 @@ func TestABoolRewardOfZeroIsRefused(t *testing.T) {
 	}
 	a.ingested("rewards", []string{`{"anonymous_id":"v","name":"order","value":-20}`, `{"anonymous_id":"v","name":"signup","value":49.5}`})
 }
+
+// As 1 they would make the variant with many cheap orders win.
+func TestANumericRewardThatLostItsValueIsRefused(t *testing.T) {
+	a := startAPI(t)
+	a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	o := a.optimization(strings.Replace(fmt.Sprintf(pageBody, "mab", 0), `"signup","type":"bool"`, `"order","type":"numeric"`, 1))
+	for event, want := range map[string]int{
+		`"order","amount":20`: 400, `"order","value":null`: 400,
+		`"order"`: 200, `"order","value":20,"currency":"EUR"`: 200, `"signup","value":null,"plan":"a"`: 200,
+	} {
+		a.must(want, post, "/api/v2/ingest/rewards", a.editor, `{"events":[{"anonymous_id":"v","name":`+event+`}]}`)
+	}
+	path := "/api/v2/optimizations/" + o.ID
+	a.must(200, patch, path, a.editor, `{"public_serve":true}`)
+	var served struct {
+		Token string `json:"reward_token"`
+	}
+	a.must(200, post, path+"/serve", "", `{"anonymous_id":"w"}`).into(t, &served)
+	for value, want := range map[string]int{``: 400, `,"value":null`: 400, `,"value":20`: 200} {
+		a.must(want, post, path+"/reward", "", fmt.Sprintf(`{"token":%q%s}`, served.Token, value))
+	}
+}

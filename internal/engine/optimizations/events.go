@@ -26,6 +26,7 @@ type IngestEvent struct {
 	Context        map[string]factorial.Value
 	RewardName     string // of a reward
 	Value          float64
+	ValueLost      bool          // Value is the default, and that looks like a mistake of the client
 	At             decision.Time // 0: when it enters the log
 	IdempotencyKey string
 	Err            error // what was wrong with it already
@@ -188,20 +189,23 @@ func (s *Optimizations) eventOf(ctx context.Context, tenant string, reward bool,
 	if err := rewardOf(&event, rt, in); err != nil {
 		return event, err
 	}
-	if in.Value <= 0 && s.isBool(tenant, in.RewardName, rt) {
+	if in.Value <= 0 && s.hasReward(tenant, in.RewardName, rt, false) {
 		return event, decision.Invalid("value", `must be above 0, got %v: the reward %.60q has the type "bool", so it would count as a conversion; send no reward for a visitor who did not convert`,
 			in.Value, in.RewardName)
+	}
+	if in.ValueLost && s.hasReward(tenant, in.RewardName, rt, true) {
+		return event, decision.Invalid("value", `must be a number: the reward %.60q has the type "numeric"; send its amount as "value", or 1 to count it`, in.RewardName)
 	}
 	return event, nil
 }
 
-// isBool reports whether a reward is boolean in an optimization; nil stands for any that has the reward.
-func (s *Optimizations) isBool(tenant, reward string, rt *machine.Optimization) bool {
+// hasReward reports whether a reward is numeric, or boolean, in an optimization; nil stands for any that has the reward.
+func (s *Optimizations) hasReward(tenant, reward string, rt *machine.Optimization, numeric bool) bool {
 	if rt != nil {
-		return !rt.Plan.Rules.Numeric
+		return rt.Plan.Rules.Numeric == numeric
 	}
 	for _, rt := range s.Machine.Directory.Optimizations() {
-		if o := rt.Record(); rt.TenantID == tenant && o.Status != optimization.Archived && o.TrainingDataConfig.Reward.Name == reward && !rt.Plan.Rules.Numeric {
+		if o := rt.Record(); rt.TenantID == tenant && o.Status != optimization.Archived && o.TrainingDataConfig.Reward.Name == reward && rt.Plan.Rules.Numeric == numeric {
 			return true
 		}
 	}

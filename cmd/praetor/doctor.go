@@ -48,6 +48,9 @@ func (c *doctorCommand) Run(ctx context.Context, env *environment) error {
 		}
 		if len(found) == 0 {
 			fmt.Fprintf(env.out, "nothing is wrong with this node%s\n", map[bool]string{true: fmt.Sprintf(" and its cluster of %d", members)}[members > 0])
+			if members > 1 && m["praetor_backup_interval_seconds"] > 0 {
+				fmt.Fprintln(env.out, "Only the leader knows at once whether the last backup failed. Ask it too, if this is another node.")
+			}
 		}
 	}
 	if err == nil && len(found) > 0 {

@@ -158,11 +158,21 @@ func appendExpiry(found []Ailment, which string, ends time.Time) []Ailment {
 	if left >= 14*24*time.Hour {
 		return found
 	}
-	when := fmt.Sprintf("ends in %.0f days", left.Hours()/24)
+	when := "ends in " + roughly(left)
 	if left < 0 {
-		when = fmt.Sprintf("ended %.0f days ago", -left.Hours()/24)
+		when = "ended " + roughly(-left) + " ago"
 	}
 	return append(found, Ailment{"praetorcertificateexpires", which + " certificate " + when, "write a new one over its file; if the CA ends then, renew the CA"})
+}
+
+func roughly(d time.Duration) string {
+	switch {
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%.0f min", d.Minutes())
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%.0f hours", d.Hours())
+	}
+	return fmt.Sprintf("%.0f days", d.Hours()/24)
 }
 
 const otherData = "with other data"

@@ -43,6 +43,10 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if err != nil {
 		return learn.Trained{}, err
 	}
+	if offers := t.full.byName[learn.FieldOfferID]; offers != nil && len(offers.cells) > 1 {
+		metrics.Warnings = []string{"a bayesian model does not learn which offer suits which customer: a customer's attributes raise or lower all offers together; " +
+			"to choose among offers, use a contextual_bandit"}
+	}
 	return learn.Trained{State: t.full.append(nil), Metrics: metrics, SampleCount: t.rows}, nil
 }
 

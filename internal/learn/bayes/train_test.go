@@ -384,3 +384,16 @@ func TestExplanationsStartFromTheAverageRow(t *testing.T) {
 		t.Errorf("explanations of %v, want of age, offer.id and segment", mean)
 	}
 }
+
+func TestATrainingWithSeveralOffersWarns(t *testing.T) {
+	for offers, want := range map[string]int{"a": 0, "ab": 1} {
+		data := market(200, one)
+		for i := range data {
+			data[i].Row = decision.Row{{Name: learn.FieldOfferID, Kind: decision.Text, Text: string(offers[i%len(offers)])}}
+		}
+		trained, err := Train(t.Context(), learn.Spec{}, data, learn.TrainOptions{})
+		if err != nil || len(trained.Metrics.Warnings) != want {
+			t.Errorf("offers %q: got %q, %v, want %d warnings", offers, trained.Metrics.Warnings, err, want)
+		}
+	}
+}

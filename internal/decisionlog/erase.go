@@ -13,8 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/parquet-go/parquet-go"
-
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/durable"
 	"github.com/praetor-engine/praetor/internal/erasure"
@@ -243,12 +241,7 @@ func copyRows(out io.Writer, in *os.File, size int64, e *removal) (removed int, 
 			removed++
 			return nil
 		}
-		_, err := w.Write([]parquetRow{rowOf(r)})
-		return err
+		return w.add(r)
 	})
 	return removed, errors.Join(err, w.Close())
-}
-
-func newParquetWriter(out io.Writer) *parquet.GenericWriter[parquetRow] {
-	return parquet.NewGenericWriter[parquetRow](out, parquet.Compression(&parquet.Zstd), parquet.MaxRowsPerRowGroup(groupRows))
 }

@@ -123,9 +123,37 @@ func (row *parquetRow) record() (*Record, error) {
 	return r, r.check()
 }
 
-// groupRows is how many rows the writer keeps in memory before it writes them as
-// a group.
-const groupRows = 20_000
+// The writer keeps so much in memory before it writes it as a group of rows.
+const (
+	groupRows  = 20_000
+	groupBytes = 8 << 20
+)
+
+type parquetWriter struct {
+	*parquet.GenericWriter[parquetRow]
+	bytes int // about what was added since the last Flush
+}
+
+// newParquetWriter keeps no smallest and largest features: they would stay in memory until Close.
+func newParquetWriter(out io.Writer) *parquetWriter {
+	return &parquetWriter{GenericWriter: parquet.NewGenericWriter[parquetRow](out, parquet.Compression(&parquet.Zstd), parquet.MaxRowsPerRowGroup(groupRows),
+		parquet.SkipPageBounds("features"), parquet.SkipPageBounds("candidates", "list", "element", "features"))}
+}
+
+func (w *parquetWriter) add(r *Record) error {
+	const candidateBytes = 64 // of its numbers
+	row := rowOf(r)
+	w.bytes += len(row.Features)
+	for i := range row.Candidates {
+		c := &row.Candidates[i]
+		w.bytes += candidateBytes + len(c.OfferID) + len(c.CategoryID) + len(c.Features)
+	}
+	if _, err := w.Write([]parquetRow{row}); err != nil || w.bytes < groupBytes {
+		return err
+	}
+	w.bytes = 0
+	return w.Flush()
+}
 
 // convert makes a Parquet file of a file of lines and removes that.
 func convert(lines, done string) (err error) {
@@ -147,10 +175,7 @@ func convert(lines, done string) (err error) {
 	}()
 	buffered := bufio.NewWriterSize(out, 1<<20)
 	w := newParquetWriter(buffered)
-	if _, err = readLines(in, func(r *Record) error {
-		_, err := w.Write([]parquetRow{rowOf(r)})
-		return err
-	}); err != nil {
+	if _, err = readLines(in, w.add); err != nil {
 		return err
 	}
 	if err = errors.Join(w.Close(), buffered.Flush(), out.Sync(), out.Close()); err != nil {

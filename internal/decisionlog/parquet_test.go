@@ -1,6 +1,8 @@
 package decisionlog
 
 import (
+	"bytes"
+	"encoding/json"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -94,5 +96,29 @@ func TestParquetWithoutAContact(t *testing.T) {
 	}
 	if c := got[0].Candidates; c[0].LastContactAt != nil || c[1].LastContactAt == nil {
 		t.Errorf("last contacts %v, want null, then a time", c)
+	}
+}
+
+func TestLargeRowsMakeShortGroups(t *testing.T) {
+	var r Record
+	if err := json.Unmarshal([]byte(`{"features":{"a":"`+strings.Repeat("x", groupBytes/8)+`"}}`), &r); err != nil {
+		t.Fatal(err)
+	}
+	var out bytes.Buffer
+	w := newParquetWriter(&out)
+	for range 20 {
+		if err := w.add(&r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	file, err := parquet.OpenFile(bytes.NewReader(out.Bytes()), int64(out.Len()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if groups := len(file.RowGroups()); groups != 3 || file.NumRows() != 20 {
+		t.Errorf("got %d rows in %d groups, want 20 in 3", file.NumRows(), groups)
 	}
 }

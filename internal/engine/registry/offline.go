@@ -71,13 +71,14 @@ func ReadOffline(export []byte, version uint64) (Offline, error) {
 	} else if !t.Stateless {
 		out.ChangedAt = m.UpdatedAt
 	}
-	out.MadeAt = x.madeAt(out.Version)
+	out.MadeAt = x.madeAt(out.Version, version != 0 && t.Learns(&spec))
 	return out, nil
 }
 
-// madeAt returns when a version was made; 0 if the export does not say.
-func (x *Export) madeAt(version uint64) decision.Time {
-	if version == 1 { // its entry has the time of the second version
+// madeAt returns when a version was made; 0 if the export does not say. Version 1 is stored
+// with the second, and has its time. That counts only if the model learned until then.
+func (x *Export) madeAt(version uint64, learned bool) decision.Time {
+	if version == 1 && !learned {
 		return x.Model.CreatedAt
 	}
 	for _, v := range x.Versions {

@@ -428,6 +428,15 @@ test("an offer does not win because a better one repeats its impressions", () =>
   assert.equal(leader(all, report(2)).winner.offerId, "B");
 });
 
+test("an offer does not win because a better one had an outage", () => {
+  const random = generator(19), rates = { A: 0.16, B: 0.125, C: 0.08, D: 0.08, E: 0.08, F: 0.08 };
+  const wins = (offer, lost) => Array.from({ length: 100 }).filter(() =>
+    shown(tenant(random, (id, ago) => ({ web: [200, id === "A" && lost.includes(ago) ? 0 : rates[id]] }), Object.keys(rates))).named === offer).length;
+  const [wrong, right] = [wins("B", [3, 4, 5]), wins("A", [])];
+  console.log(`with the outage B stands out in ${wrong} of 100 weeks; without it A in ${right}`);
+  assert.ok(wrong <= 5 && right >= 90);
+});
+
 test("an offer does not win against one that it never met, by beating a poor neighbour", () => {
   const shop = { shoes: { web: [300, 0.16] }, bags: { web: [300, 0.1] }, warranty: { till: [300, 0.03] }, card: { till: [600, 0.005] } };
   const report = tenant(generator(17), (id) => shop[id], Object.keys(shop)), { winner, rival } = leader(report(7), report(2));

@@ -57,6 +57,10 @@ export function entry(e: any): string {
   const name = e.entityName || e.entityId, what = (entities[e.entityType] ?? words(e.entityType) + " ") + (/^(experiment|optimization)$/.test(e.entityType) ? `“${name}”` : name);
   if (e.action === "transition") return `${what}: ${e.before?.registryStatus ?? "draft"}, now ${e.after?.registryStatus}`;
   if (e.entityType === "experiment" && e.before?.status && e.after?.status) return `${what} is now ${e.after.status}`;
+  if (e.action === "reset-offer" && e.after?.action) {
+    const of = e.after.scopeId ? `${e.after.scope} ${e.after.scopeId}` : "all offers";
+    return `${what}: learning of ${of} was ${e.after.action === "reset" ? "reset" : e.after.paused ? "paused" : "resumed"}`;
+  }
   if (e.action === "update" && e.after) {
     const changed = Object.keys(e.after).filter((k) => k !== "updatedAt" && k !== "version").map(words);
     if (changed.length === 1 && e.after.status) return `${what} is now ${e.after.status}`;

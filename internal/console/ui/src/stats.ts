@@ -203,6 +203,12 @@ export function lostNoes(week: Periods, days: Count[], z: number): { newest: num
   return found;
 }
 
+/** The contacts of an offer's days without a yes, where its other days would give ten or more on each: an outage that has ended. */
+export function outage(o: Offer): number {
+  const days = o.days ?? [], latest = days.findIndex((d) => d.positives > 0), usual = share(add(days.filter((d) => d.positives > 0)));
+  return latest < 0 ? 0 : days.slice(latest).reduce((n, d) => n + (!d.positives && contacts(d) * usual >= 10 * (o.designEffect ?? 1) ? contacts(d) : 0), 0);
+}
+
 /** Whether it is no chance that an offer has none of the last days' answers: its share of the week's would be
  *  ten of them or more. Chance gives none of ten once in 22 000 times. */
 const missed = (offer: Count, week: Count, last: Count): boolean => offer.responses * last.responses >= 10 * Math.max(week.responses, 1);
@@ -457,6 +463,9 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
   const withoutRepeats = (o: T) => ranks.get(o)! * contacts(o) / Math.max(1, o.responses, contacts(o) - (o.doubts?.repeatedImpressions ?? 0));
   const repeated = ranked.find((o) => !ahead(o) && o.doubts?.repeatedImpressions && withoutRepeats(o) > withoutRepeats(winner));
   if (repeated) return { rival: repeated };
+  const withoutOutage = (o: T) => ranks.get(o)! * contacts(o) / Math.max(1, contacts(o) - outage(o));
+  const interrupted = ranked.find((o) => outage(o) && withoutOutage(o) > withoutOutage(winner));
+  if (interrupted) return { rival: interrupted };
   const atMix = (o: T) => base.atMix(o)?.share ?? NaN, crossing = base.byChannel && ranked.find((o) => betterIn(o, winner).length > 0 && atMix(o) > atMix(winner));
   return crossing ? { rival: crossing, suits: winner } : { winner };
 }

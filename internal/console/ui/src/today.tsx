@@ -7,7 +7,7 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points } from "./format";
 import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { age, alike, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
+import { age, alike, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, outage, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, latest, mostResults, openTest, resultsOf, resultsOfOptimization, unused, type Conclusion } from "./verdict";
 
@@ -278,6 +278,7 @@ function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   if (lost) return `may be too high: ${pct(share(lost.during))} were a yes ${lost.oldest > lost.newest ? `from ${day(all.days[lost.oldest].date)} to` : "on"} ${day(all.days[lost.newest].date)}, as if noes got lost`;
   const loose = lifted(o, all);
   if (loose.length) return `may be too high: ${list(loose.map(channelName))} ${loose.length > 1 ? "have" : "has"} only yeses`;
+  if (outage(o)) return "may be too low: it had days without a yes";
   // Doubts matter where they could move the rate out of its range.
   const d = o.doubts, n = contacts(o);
   if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";

@@ -121,10 +121,9 @@ func (f *files) eraseAll(all []string) {
 			f.finish(key, g)
 		}
 	}
-	f.finishing.Wait()
-	f.finishing.Go(func() {
-		f.finisher.Lock()
-		defer f.finisher.Unlock()
+	f.erasures.Add(1)
+	f.later(func() {
+		defer f.erasures.Add(-1)
 		for _, path := range all {
 			if err := f.eraseOne(path); err != nil {
 				f.mu.Lock()

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -169,5 +170,33 @@ func TestErasuresAreTakenOnce(t *testing.T) {
 	now := decision.TimeOf(time.Now())
 	if erased := l.Erase(erasureOf("a", 6)); !erased("acme", "a", now) || !erased("acme", "a", now+3_600_000) {
 		t.Error("a decision survives because its clock was ahead of the log")
+	}
+}
+
+// An erasure can take minutes. The log goes on writing, whatever is asked for meanwhile.
+func TestASlowErasureHoldsUpNoRecords(t *testing.T) {
+	o := testOptions(t)
+	end := make(chan struct{})
+	l := mustOpen(t, o)
+	release := sync.OnceFunc(func() { close(end) })
+	defer release()
+	l.files.later(func() { <-end })
+	l.Append("acme", NDJSON, AppendDecision(nil, some("a")))
+	l.Append("gone", NDJSON, AppendDecision(nil, some("b")))
+	for i, ask := range []func(){
+		func() { l.erase("acme", "first", endErase) },
+		func() { l.erase("acme", some("a").CustomerID, endErase) },
+		func() { l.files.drop("gone", 0) },
+		func() { go l.Complete() },
+		func() {},
+	} {
+		ask()
+		l.Append("rival", NDJSON, AppendDecision(nil, some("c")))
+		eventually(t, "written", func() bool { return l.Stats().Records == uint64(3+i) })
+	}
+	release()
+	l.Close()
+	if got, _ := readIDs(t, o.Dir); !slices.Equal(got, slices.Repeat([]string{"c"}, 5)) {
+		t.Errorf("%q are left, want the five of the other tenant", got)
 	}
 }

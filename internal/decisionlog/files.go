@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -26,8 +27,8 @@ const (
 )
 
 // files are the log's files. The writing goroutine owns the growing ones; what is
-// complete is completed by a goroutine of its own, as making a Parquet file of
-// lines takes longer than the queue would last.
+// complete is completed later, as making a Parquet file of lines, or erasing
+// from all files, takes longer than the queue would last.
 type files struct {
 	options *Options
 	growing map[stream]*growing
@@ -42,9 +43,25 @@ type files struct {
 	erasing  []string // files that say what is to be erased
 	figures  Stats
 	warned   time.Time
+	last     chan struct{} // is closed when the newest job of later has ended; nil: there was none
 
-	finishing sync.WaitGroup
-	finisher  sync.Mutex // one at a time
+	erasures atomic.Int32 // jobs that erase and have not ended
+}
+
+// later runs a job in the background, after all earlier ones. The channel is closed when it has ended.
+func (f *files) later(job func()) <-chan struct{} {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	before, done := f.last, make(chan struct{})
+	f.last = done
+	go func() {
+		defer close(done)
+		if before != nil {
+			<-before
+		}
+		job()
+	}()
+	return done
 }
 
 // dropping is a tenant whose files are to be deleted.
@@ -129,6 +146,8 @@ func (f *files) flushOne(key stream, g *growing) error {
 }
 
 func (f *files) create(key stream, g *growing) error {
+	f.mu.Lock() // jobs remove an empty directory
+	defer f.mu.Unlock()
 	dir := filepath.Join(f.options.Dir, key.tenant)
 	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -163,12 +182,16 @@ type requests struct {
 	erasing  []string
 }
 
-// dropped returns the requests that were noted since the last call.
-func (f *files) dropped() requests {
+// dropped returns the requests that were noted since the last call. Unless they are urgent, erasures
+// wait for those that have begun: each job costs the tenant a new file.
+func (f *files) dropped(urgent bool) requests {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	all := requests{f.dropping, f.erasing}
-	f.dropping, f.erasing = nil, nil
+	all := requests{dropping: f.dropping}
+	f.dropping = nil
+	if urgent || f.erasures.Load() == 0 {
+		all.erasing, f.erasing = f.erasing, nil
+	}
 	return all
 }
 
@@ -192,9 +215,7 @@ func (f *files) finish(key stream, g *growing) {
 	if g.file == nil {
 		return
 	}
-	f.finishing.Go(func() {
-		f.finisher.Lock()
-		defer f.finisher.Unlock()
+	f.later(func() {
 		err := errors.Join(g.file.Sync(), g.file.Close())
 		switch {
 		case g.bytes == 0: // the disk took nothing of it
@@ -276,11 +297,15 @@ func (f *files) dropNow(d dropping) {
 			f.finish(stream{d.tenant, format}, g)
 		}
 	}
-	f.finishing.Wait()
+	f.later(func() { f.remove(dir, d.before) })
+}
+
+// remove deletes a tenant's complete files; see drop.
+func (f *files) remove(dir, before string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.complete = slices.DeleteFunc(f.complete, func(c completeFile) bool {
-		if began := order(c.path)[:len(nameTime)]; filepath.Dir(c.path) != dir || d.before < began && began < f.opened {
+		if began := order(c.path)[:len(nameTime)]; filepath.Dir(c.path) != dir || before < began && began < f.opened {
 			return false
 		}
 		if err := os.Remove(c.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -293,12 +318,12 @@ func (f *files) dropNow(d dropping) {
 	_ = os.Remove(dir) // goes when it is empty
 }
 
-// completeAll completes every file.
-func (f *files) completeAll() {
+// completeAll completes every file. The channel is closed when that is done.
+func (f *files) completeAll() <-chan struct{} {
 	for key, g := range f.growing {
 		f.finish(key, g)
 	}
-	f.finishing.Wait()
+	return f.later(func() {})
 }
 
 func (f *files) stats() Stats {
@@ -320,9 +345,7 @@ func (f *files) recover() error {
 		return err
 	}
 	f.sort()
-	f.finishing.Go(func() {
-		f.finisher.Lock()
-		defer f.finisher.Unlock()
+	f.later(func() {
 		for _, path := range open {
 			if err := f.recoverOne(path); err != nil {
 				f.options.Log.Warn().Err(err).Str("file", path).Msg("a file of decisions that was left open cannot be completed; it stays as it is")

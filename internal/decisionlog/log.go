@@ -166,7 +166,7 @@ func (l *Log) run() {
 		case <-l.stop:
 			open = false
 		}
-		deleted := l.files.dropped() // before the queue, which then has all that came before them
+		deleted := l.files.dropped(completed != nil) // before the queue, which then has all that came before them
 		l.mu.Lock()
 		full := l.queue
 		l.queue = spare[:0]
@@ -176,11 +176,11 @@ func (l *Log) run() {
 		spare = full
 		if completed != nil {
 			l.files.completeAll()
-			close(completed)
+			l.files.later(func() { close(completed) })
 		}
 	}
-	l.files.turn(time.Now(), l.files.dropped())
-	l.files.completeAll()
+	l.files.turn(time.Now(), l.files.dropped(true))
+	<-l.files.completeAll()
 }
 
 // write writes what was queued, the records of one file together where they stand

@@ -15,6 +15,7 @@ type census struct {
 	index map[string]uint32 // place in seen
 	seen  []tally
 	row   uint64
+	cut   int // how many close left out for their size
 }
 
 type tally struct {
@@ -59,17 +60,20 @@ func (c *census) reindex() {
 
 // close chooses the ids to keep, those with the most rows of at most c.most whose
 // ids and embeddings take no more than size bytes, and puts them in ascending
-// order, so that index has their places in a table.
-func (c *census) close(size, dim int) {
+// order, so that index has their places in a table. It returns their bytes.
+func (c *census) close(size, dim int) (taken int) {
 	c.keep(min(c.most, len(c.seen)))
 	for i := range c.seen {
-		if size -= stateSize(c.seen[i].id, dim); size < 0 {
-			c.seen = c.seen[:i]
+		next := taken + stateSize(c.seen[i].id, dim)
+		if next > size {
+			c.seen, c.cut = c.seen[:i], len(c.seen)-i
 			break
 		}
+		taken = next
 	}
 	slices.SortFunc(c.seen, func(a, b tally) int { return strings.Compare(a.id, b.id) })
 	c.reindex()
+	return taken
 }
 
 func (c *census) ids() []string {

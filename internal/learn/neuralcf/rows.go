@@ -1,7 +1,9 @@
 package neuralcf
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"math"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -17,13 +19,15 @@ type rows struct {
 	positives    int
 	userIDs      []string
 	itemIDs      []string
+	warnings     []string
 }
 
-// The state has to fit into a command of the replicated log, which takes 64 MiB.
+// The state has to fit into a command of the replicated log, which takes 64 MiB, in base64.
 // What does not fit is what is known of the customers with the fewest rows.
 const (
-	maxStateSize = 56 << 20
-	maxItemsSize = 24 << 20
+	maxTablesSize = 44 << 20
+	// stateCopies is how many times the state must fit into learn.TrainOptions.Memory: it is copied on its way to the log.
+	stateCopies = 4
 )
 
 // stateSize is what an id and its embedding take in the binary state.
@@ -74,7 +78,7 @@ func (c *count) check(op string) error {
 }
 
 // readRows scans the source twice: it counts, then keeps the rows.
-func readRows(ctx context.Context, cfg *config, src learn.Source) (*rows, error) {
+func readRows(ctx context.Context, cfg *config, src learn.Source, memory int) (*rows, error) {
 	const op = "neuralcf.Train"
 	c := count{users: newCensus(cfg.maxCustomers), items: newCensus(maxOffers)}
 	if err := src.Scan(ctx, func(ex *learn.Example) error { c.add(ex); return nil }); err != nil {
@@ -86,11 +90,15 @@ func readRows(ctx context.Context, cfg *config, src learn.Source) (*rows, error)
 	if c.rows < learn.MinHoldoutRows || c.heldOut == c.rows {
 		c.heldOut = 0
 	}
-	c.items.close(maxItemsSize, cfg.dim)
-	c.users.close(maxStateSize-maxItemsSize, cfg.dim)
+	size := min(maxTablesSize, cmp.Or(memory/stateCopies, maxTablesSize))
+	c.users.close(size-c.items.close(size/2, cfg.dim), cfg.dim)
 	r := &rows{
 		users: make([]uint32, c.rows), items: make([]uint32, c.rows), labels: make([]float32, c.rows),
 		fitting: c.rows - c.heldOut, positives: c.positives, userIDs: c.users.ids(), itemIDs: c.items.ids(),
+	}
+	if c.users.cut+c.items.cut > 0 {
+		r.warnings = []string{fmt.Sprintf("%d customers and %d offers, those with the fewest rows, do not fit into the model and count as unknown. "+
+			"Its embeddings may take %.1f MiB on this node: lower config.embeddingDim", c.users.cut, c.items.cut, float64(size)/(1<<20))}
 	}
 	next, end := [2]int{0, r.fitting}, [2]int{r.fitting, c.rows}
 	mean := c.weight / float64(c.rows)

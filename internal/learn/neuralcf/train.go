@@ -29,7 +29,7 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if !cfg.seeded {
 		cfg.seed = opts.Seed
 	}
-	r, err := readRows(ctx, &cfg, src)
+	r, err := readRows(ctx, &cfg, src, opts.Memory)
 	if err != nil {
 		return learn.Trained{}, err
 	}
@@ -39,6 +39,7 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if err != nil {
 		return learn.Trained{}, err
 	}
+	metrics.Warnings = append(metrics.Warnings, r.warnings...)
 	state := t.model().append(nil)
 	if _, err := decodeState(string(state)); err != nil { // a number that is not finite
 		return learn.Trained{}, &decision.Error{

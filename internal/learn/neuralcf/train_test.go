@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -319,7 +320,7 @@ func BenchmarkEpoch(b *testing.B) {
 	m := newMarket(4000, 60, 100_000, 0.7, 1.5, 1)
 	var p decision.Problems
 	cfg := readConfig(nil, &p)
-	r, err := readRows(b.Context(), &cfg, m)
+	r, err := readRows(b.Context(), &cfg, m, 0)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -330,4 +331,20 @@ func BenchmarkEpoch(b *testing.B) {
 		}
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(r.labels)), "ns/row")
+}
+
+func TestTheStateFitsTheNodeAndTheLog(t *testing.T) {
+	m := newMarket(600, 60, 3000, 0.7, 1.5, 1)
+	for memory, warnings := range map[int]int{0: 0, 80_000: 1} {
+		trained, err := Train(t.Context(), learn.Spec{Config: json.RawMessage(`{"epochs":1,"hiddenUnits":1}`)}, m, learn.TrainOptions{Memory: memory})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if fits := len(trained.State) < 21_000; fits != (memory != 0) || len(trained.Metrics.Warnings) != warnings {
+			t.Errorf("memory %d: a state of %d bytes, with the warnings %q", memory, len(trained.State), trained.Metrics.Warnings)
+		}
+	}
+	if size := base64.StdEncoding.EncodedLen(maxTablesSize + 4*maxHidden*(2*maxDim+2)); size > 63<<20 {
+		t.Errorf("the largest state takes %d bytes of a command", size)
+	}
 }

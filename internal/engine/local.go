@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync/atomic"
 
 	"github.com/rs/zerolog"
 
@@ -39,6 +40,7 @@ type localState struct {
 	pendingFile string // has them while the node is stopped
 	progress    *pending.Progress
 	faults      faultCounter
+	opened      atomic.Pointer[core.Core] // nil until the log is open
 }
 
 func openLocal(config *Config, log zerolog.Logger) (*localState, error) {
@@ -87,15 +89,23 @@ func (l *localState) core(config *Config, node *cluster.Node, log zerolog.Logger
 	several := func() bool {
 		return len(config.Cluster.Peers) > 1 || len(config.Cluster.Join) > 0 || len(node.Status().Members) > 1
 	}
-	return &core.Core{
+	c := &core.Core{
 		NodeID: config.Cluster.NodeID, Version: config.Cluster.Version, Log: log, Node: node, Machine: l.machine,
 		Memory: core.NewMemory(config.MaxMemory, l.machine), Checker: l.checker, LostMembers: cluster.LostMembers(config.Cluster.DataDir),
 		Credentials: core.NewCredentials(config.Credentials, config.Cluster.DataDir, several, log),
 	}
+	l.opened.Store(c)
+	return c
 }
 
 // answer answers another node.
 func (l *localState) answer(_ context.Context, question []byte) ([]byte, error) {
+	if string(question) == outcomes.AskPresence {
+		if c := l.opened.Load(); c != nil {
+			return nil, c.TakesWrites()
+		}
+		return nil, decision.Errorf(decision.KindUnavailable, "the node is starting")
+	}
 	if len(question) > 0 {
 		switch question[0] {
 		case core.AskDecisions:

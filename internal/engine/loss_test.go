@@ -64,8 +64,8 @@ func testARestoreLosesOpenDecisions(t *testing.T, clientIDs bool) {
 }
 
 // decidedAtAFollower is a cluster in which a follower has 200 open decisions.
-func decidedAtAFollower(t *testing.T) (lead, follower *node, model *catalogue.Model) {
-	lead, others := leader(t, trio(t))
+func decidedAtAFollower(t *testing.T, change ...func(*Config)) (lead, follower *node, model *catalogue.Model) {
+	lead, others := leader(t, trio(t, change...))
 	lead.tenant, others[0].tenant = "t1", "t1"
 	model = lead.model("m", decision.ContextualBandit)
 	if err := others[0].Barrier(lead.ctx); err != nil {
@@ -145,5 +145,22 @@ func TestAnOlderCopyCountsNoSilenceAgain(t *testing.T) {
 	until(t, n.ctx, end)
 	if got := n.Outcomes.Silent.Load() + n.Outcomes.Counted.Load(); got != 0 || len(n.losses()) != 1 {
 		t.Errorf("the older copy: got %d silences and the losses %v, want no silence and one loss", got, n.losses())
+	}
+}
+
+// A node with a full disk or without memory still answers the others, but it records no silence.
+func TestARemovedNodeThatTookNoWrites(t *testing.T) {
+	t.Parallel()
+	n, gone, _ := decidedAtAFollower(t, memoryByHand)
+	absences, before := outcomes.NewAbsences(n.Outcomes), now()
+	absences.Look(n.ctx, before)
+	gone.Memory.Full.Store(true)
+	later := before + 2*learn.DefaultRewardWindow
+	absences.Look(n.ctx, later)
+	gone.stop()
+	patiently(t, n, "remove", func() error { return n.RemoveNode(n.ctx, gone.NodeID) })
+	absences.Look(n.ctx, later)
+	if got := n.losses(); len(got) == 0 || slices.ContainsFunc(got, func(l loss.Loss) bool { return l.Through > now() }) {
+		t.Errorf("got the losses %v, want them from %v, when the node last took writes", got, before)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/pending"
 )
 
-// Absences notices nodes that stay away or are removed. They record no silence, so experiments would
+// Absences notices nodes that stay away, take no writes, or are removed. They record no silence, so experiments would
 // count the successes of their decisions alone. Every node looks, so that a new leader knows since
 // when the old one is away. It belongs to one goroutine.
 type Absences struct {
@@ -68,10 +68,13 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 	}
 }
 
+// AskPresence is the question whether a node is there. One that takes no writes answers with an error.
+// It has the form of a question for no decisions, which older builds answer too.
+var AskPresence = string(pending.AppendQuestions([]byte{core.AskDecisions}, 0, "", nil))
+
 // ask notes which of the other members answer, and returns them all.
 func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 	s, present := a.outcomes, map[member]bool{}
-	question := pending.AppendQuestions([]byte{core.AskDecisions}, 0, "", nil)
 	status, seen := s.Node.Status(), map[string]decision.Time{}
 	for _, m := range status.Members {
 		data := status.Marks[m.ID].Data
@@ -80,7 +83,7 @@ func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 		}
 		node := member{m.ID, data.String()}
 		present[node] = true
-		if _, err := s.Node.AskMember(ctx, m.ID, question); err == nil {
+		if _, err := s.Node.AskMember(ctx, m.ID, []byte(AskPresence)); err == nil {
 			a.nodes[node] = &presence{now, map[string]bool{}}
 		} else if a.nodes[node] == nil {
 			a.nodes[node] = &presence{seen: now}

@@ -235,18 +235,24 @@ func TestATenantHasOneReportInTheQueue(t *testing.T) {
 
 func TestABodyThatIsCutOffIsRefused(t *testing.T) {
 	a := startAPI(t)
-	c, err := net.Dial("tcp", a.addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
 	half := strings.Repeat(`{"customerId":"c","offerId":"o","outcome":"accept"}`+"\n", 250)
-	fmt.Fprintf(c, "POST /api/v1/respond/bulk HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
-		a.service, mediaNDJSON, 2*len(half), half)
-	if err := c.(*net.TCPConn).CloseWrite(); err != nil {
-		t.Fatal(err)
-	}
-	if answer, _ := io.ReadAll(c); !strings.Contains(string(answer), "ended early") {
-		t.Errorf("got %.600s, want that the body ended early", answer)
+	chunk := fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n", len(half), half)
+	for rest, want := range map[string]string{
+		fmt.Sprintf("Content-Length: %d\r\n\r\n%s", 2*len(half), half): "ended early",
+		chunk:               "ended early",
+		chunk + "0\r\n\r\n": "200 OK",
+	} {
+		c, err := net.Dial("tcp", a.addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { c.Close() })
+		fmt.Fprintf(c, "POST /api/v1/respond/bulk HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\n%s", a.service, mediaNDJSON, rest)
+		if err := c.(*net.TCPConn).CloseWrite(); err != nil {
+			t.Fatal(err)
+		}
+		if answer, _ := io.ReadAll(c); !strings.Contains(string(answer), want) {
+			t.Errorf("%.20s: got %.600s, want %q", rest, answer, want)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"reflect"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -47,7 +48,7 @@ func (b *bodyReader) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	n, err := b.r.Read(p)
-	if b.read += n; err == io.EOF && b.read < b.length { // fasthttp takes the end of the connection for that of the body
+	if b.read += n; err == io.EOF && b.cutOff() {
 		err = io.ErrUnexpectedEOF
 	}
 	switch {
@@ -60,6 +61,16 @@ func (b *bodyReader) Read(p []byte) (int, error) {
 		b.broken = true
 	}
 	return n, err
+}
+
+// cutOff reports whether the connection ended before the body did. fasthttp gives io.EOF for both.
+// Whether the last chunk has come is only in a private field of its reader.
+func (b *bodyReader) cutOff() bool {
+	if b.length >= 0 {
+		return b.read < b.length
+	}
+	ended := reflect.Indirect(reflect.ValueOf(b.r)).FieldByName("eof")
+	return ended.Kind() == reflect.Bool && !ended.Bool()
 }
 
 // readAll appends the whole body to dst, which is at most most bytes.

@@ -127,7 +127,8 @@ type factorColumn struct {
 	index   int // of the factor
 	column  int
 	levels  map[string]int
-	unknown uint64 // rows with a value that is no level
+	numbers map[float64]int // the levels that read as numbers, such as "9.90"; -1: several
+	unknown uint64          // rows with a value that is no level
 }
 
 // NewExposures returns what makes exposures of rows with the columns. Its error
@@ -164,9 +165,15 @@ func NewExposures(r *Request, m *Mapping, what string, columns []string) (Rows[a
 }
 
 func newFactorColumn(f *factorial.Factor, index, column int) factorColumn {
-	c := factorColumn{factor: f, index: index, column: column, levels: make(map[string]int, len(f.Levels))}
+	c := factorColumn{factor: f, index: index, column: column, levels: make(map[string]int, len(f.Levels)), numbers: map[float64]int{}}
 	for l, v := range f.Levels {
 		c.levels[v.Text] = l
+		if x, ok := (&Cell{Type: Text, Text: []byte(v.Text)}).number(); ok {
+			if _, taken := c.numbers[x]; taken {
+				l = -1
+			}
+			c.numbers[x] = l
+		}
 	}
 	return c
 }
@@ -187,7 +194,10 @@ func (f *factorColumn) level(c *Cell) (level int, ok bool) {
 	case Text:
 		level, ok = f.levels[string(c.Text)]
 	default:
-		level, ok = f.levels[string(c.appendText(nil))]
+		if level, ok = f.levels[string(c.appendText(nil))]; !ok && c.Type == Float && !c.rounded() {
+			level, ok = f.numbers[c.Float]
+			return max(level, 0), ok && level >= 0
+		}
 	}
 	return level, ok
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"math"
 	"math/big"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -198,7 +199,16 @@ func decimal(t parquet.Type, scale int) conversion {
 		if v.Kind() == parquet.ByteArray && len(v.ByteArray()) > maxDecimal {
 			return false
 		}
-		*text = append(digits(v, (*text)[:0]), 'e')
+		*text = digits(v, (*text)[:0])
+		if scale == 0 { // many warehouses export ids so, and a float would lose digits
+			var err error
+			c.Type = warehouse.Int
+			if c.Int, err = strconv.ParseInt(string(*text), 10, 64); err != nil {
+				c.Type, c.Text = warehouse.Text, slices.Clone(*text)
+			}
+			return true
+		}
+		*text = append(*text, 'e')
 		*text = strconv.AppendInt(*text, int64(-scale), 10)
 		f, err := strconv.ParseFloat(string(*text), 64)
 		return err == nil && number(c, f)

@@ -21,12 +21,18 @@ type Observe struct {
 	Trained   bool  // it began with a training
 	AnyWindow bool  // the log has catalogue.LevelOneWindow
 	ByOffer   bool  // the log has pending.LevelShown
-	Bounded   bool  // the log has command.LevelBounded
 	NewOffers bool  // the log has command.LevelNewOffers
-	Numbers   bool  // the log has command.LevelOfferNumbers
 	Returns   bool  // the log has evidence.LevelClock
 	At        int64 // of the entry, Unix milliseconds; 0 below command.LevelEvidence
+	Rules     Rules
 	Pending   *Pending
+}
+
+// Rules say which newer ways of learning the log's level allows. Without them a learner does as older builds do.
+type Rules struct {
+	Bounded      bool // command.LevelBounded
+	OfferNumbers bool // command.LevelOfferNumbers
+	UsualCodes   bool // command.LevelUsualCodes
 }
 
 // Replay is outcomes to be observed again, in log order.
@@ -47,8 +53,7 @@ type Install struct {
 	Pending *Pending
 	// TrainedAt is when a training gave the state, Unix milliseconds; 0: none did.
 	TrainedAt int64
-	Bounded   bool  // as in Observe, for Since
-	Numbers   bool  // likewise
+	Rules     Rules // for Since
 	At        int64 // as in Observe
 }
 

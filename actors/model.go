@@ -89,7 +89,7 @@ func (a *modelActor) learn(b Initial) {
 func (a *modelActor) Receive(ctx actor.Context) {
 	switch msg := ctx.Message().(type) {
 	case *Observe:
-		a.follow(msg.Bounded, msg.Numbers)
+		a.follow(msg.Rules)
 		a.write(msg.Index, msg.Pending, func() error { a.observe(msg); return nil })
 	case *Install:
 		a.lift(msg.At)
@@ -246,10 +246,13 @@ type leveled interface {
 }
 
 // follow sets which levels of the log the learner may use.
-func (a *modelActor) follow(bounded, numbers bool) {
+func (a *modelActor) follow(r Rules) {
 	if l, ok := a.learner.(leveled); ok {
-		l.SetBounded(bounded)
-		l.SetOfferNumbers(numbers)
+		l.SetBounded(r.Bounded)
+		l.SetOfferNumbers(r.OfferNumbers)
+	}
+	if l, ok := a.learner.(interface{ SetUsualCodes(bool) }); ok {
+		l.SetUsualCodes(r.UsualCodes)
 	}
 }
 
@@ -301,7 +304,7 @@ func (a *modelActor) install(msg *Install) error {
 	if msg.Since == nil || !a.typ.Learns(a.spec) {
 		return nil
 	}
-	a.follow(msg.Bounded, msg.Numbers)
+	a.follow(msg.Rules)
 	return msg.Since.Each(func(o *decision.Outcome) {
 		if msg.TrainedAt == 0 || !a.wasOpen(o, msg.TrainedAt, false) {
 			a.relearn(o)

@@ -99,7 +99,7 @@ const (
 // brings a kind of command, or a field of one, raises it, and tags the field with it, in
 // a new kind one that is always set: `since:"4"`. The log refuses what needs the new level
 // until every member has such a build.
-const Level = 20
+const Level = 21
 
 // LevelUncount is the level from which the interactions of an erased customer are not counted.
 const LevelUncount = 7
@@ -128,13 +128,16 @@ const LevelOpenSilence = 14
 
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
-const LevelMoves = 20
+const LevelMoves = 21
 
 // LevelOfferNumbers is the level from which a contextual bandit samples an offer's numbers at every outcome.
 const LevelOfferNumbers = 15
 
 // LevelSets is the level from which a logistic regression crosses sets with the offer.
 const LevelSets = 17
+
+// LevelUsualCodes is the level from which an online learner takes a far value as missing only if it looks like a code.
+const LevelUsualCodes = 21
 
 // LevelOf returns the least level of a build that can apply a command, 0 of what
 // is none.

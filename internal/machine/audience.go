@@ -32,7 +32,7 @@ func (m *Machine) flush(ctx *entryContext) {
 		for _, mr := range m.audience(t, slices.Compact(families)...) {
 			if mr.learns {
 				since, trained := mr.Record().StateSince()
-				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Bounded: m.bounded(), Numbers: m.offerNumbers(), AnyWindow: m.Catalogue.Settings().Level >= catalogue.LevelOneWindow, ByOffer: m.followsImpressions(), NewOffers: m.Catalogue.Settings().Level >= command.LevelNewOffers, At: m.evidenceTime(ctx), Returns: m.Catalogue.Settings().Level >= evidence.LevelClock, Pending: ctx.pending})
+				mr.Actor.Send(&actors.Observe{Index: ctx.index, Outcomes: batch, Since: int64(since), Trained: trained, Rules: m.rules(), AnyWindow: m.Catalogue.Settings().Level >= catalogue.LevelOneWindow, ByOffer: m.followsImpressions(), NewOffers: m.Catalogue.Settings().Level >= command.LevelNewOffers, At: m.evidenceTime(ctx), Returns: m.Catalogue.Settings().Level >= evidence.LevelClock, Pending: ctx.pending})
 			}
 		}
 	}

@@ -187,7 +187,7 @@ func applyInstallTraining(m *Machine, ctx *entryContext, tenant string, c comman
 	} else {
 		ctx.batch.PutState(t.Ordinal, c.ID, rec.Version, c.State)
 		mr.Actor.Send(&actors.Install{
-			Index: ctx.index, State: c.State, Since: m.since(ctx, t, c.Through), TrainedAt: int64(ctx.at), Bounded: m.bounded(), Numbers: m.offerNumbers(), At: m.evidenceTime(ctx), Pending: ctx.pending,
+			Index: ctx.index, State: c.State, Since: m.since(ctx, t, c.Through), TrainedAt: int64(ctx.at), Rules: m.rules(), At: m.evidenceTime(ctx), Pending: ctx.pending,
 		})
 	}
 	m.dropOldVersions(ctx, t, old, rec)
@@ -316,8 +316,7 @@ func restoreDetails(c, _ any) any {
 	return event.RestoreDetails{Version: c.(command.RestoreVersion).Version}
 }
 
-func (m *Machine) bounded() bool { return m.Catalogue.Settings().Level >= command.LevelBounded }
-
-func (m *Machine) offerNumbers() bool {
-	return m.Catalogue.Settings().Level >= command.LevelOfferNumbers
+func (m *Machine) rules() actors.Rules {
+	level := m.Catalogue.Settings().Level
+	return actors.Rules{Bounded: level >= command.LevelBounded, OfferNumbers: level >= command.LevelOfferNumbers, UsualCodes: level >= command.LevelUsualCodes}
 }

@@ -54,7 +54,7 @@ const (
 func FindBounds(sample []float64, margin float64) Bounds { return findBounds(sample, margin, false) }
 
 // FindBoundsWithUsualCodes is FindBounds where a code must also look like one: 199 among small prices
-// is a price. A learner that runs on every node cannot change to it without a new level of the log.
+// is a price.
 func FindBoundsWithUsualCodes(sample []float64, margin float64) Bounds {
 	return findBounds(sample, margin, true)
 }

@@ -189,6 +189,7 @@ func TestSourcesAgree(t *testing.T) {
 		{"parquet, zstd", pair(file("exposures.zstd.parquet", plain), file("rewards.zstd.parquet", plain), 0)},
 		{"parquet, no dictionary, wide decimals", pair(file("exposures.plain.parquet", plain), file("rewards.wide.parquet", plain), 0)},
 		{"parquet, variants by number", pair(file("exposures.number.parquet", numbered), file("rewards.single.parquet", plain), 0)},
+		{"parquet, booleans as runs", pair(file("exposures.arrow.parquet", plain), file("rewards.snappy.parquet", plain), 0)},
 		{"postgres", nil},
 	}
 	for _, reward := range []string{"signup", "revenue"} {

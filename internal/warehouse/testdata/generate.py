@@ -1,7 +1,7 @@
 """Makes the events of the tests: exposures.csv and rewards.csv, and from them, with
-DuckDB, Parquet files in the forms that it writes.
+DuckDB, Parquet files in the forms that it writes. One more is by pyarrow.
 
-    pip install duckdb==2.0.0
+    pip install duckdb==2.0.0 pyarrow
     python internal/warehouse/testdata/generate.py
 """
 
@@ -11,6 +11,7 @@ import pathlib
 import random
 
 import duckdb
+import pyarrow.parquet as pq
 
 HERE = pathlib.Path(__file__).parent
 OURS, OTHER = "5f0c3f5e-3c3e-4f0e-9a53-7a3b8d6f0001", "5f0c3f5e-3c3e-4f0e-9a53-7a3b8d6f0002"
@@ -94,6 +95,8 @@ def main():
     ]:
         db.execute(f"COPY ({query}) TO '{HERE}/{target}.parquet' (FORMAT parquet, {options})")
         print(target, db.execute(f"SELECT count(*) FROM '{HERE}/{target}.parquet'").fetchone()[0])
+    # These pages have booleans as runs.
+    pq.write_table(pq.read_table(HERE / "exposures.snappy.parquet"), HERE / "exposures.arrow.parquet", data_page_version="2.0", compression="zstd")
 
 
 if __name__ == "__main__":

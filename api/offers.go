@@ -22,7 +22,7 @@ type OfferDoubts struct {
 	// RepeatedPositives have no decision, and their customer had said yes to the offer before. They count,
 	// so the rate may be too high.
 	RepeatedPositives uint64 `json:"repeatedPositives"`
-	// UncountedPositives follow a yes of the same type to their decision, perhaps to another offer. The rate
+	// UncountedPositives follow a no, or a yes of the same type, to their decision, perhaps to another offer. The rate
 	// may be too low.
 	UncountedPositives uint64 `json:"uncountedPositives"`
 	// RepeatedImpressions seem to repeat one of their decision and offer. They count, so the rate may be too low.

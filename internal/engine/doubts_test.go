@@ -22,6 +22,12 @@ func TestTheRateOfAnOfferIsTrueOrInDoubt(t *testing.T) {
 		s.report(ids[:20], "click", "b")
 		s.report(ids[:20], "convert", "b")
 	}
+	afterNoes := func(s shop) {
+		ids := s.visits(100)
+		s.report(ids, "impression", "b")
+		s.report(ids, "dismiss", "a")
+		s.report(ids[:20], "accept", "b")
+	}
 	for _, c := range []struct {
 		name   string
 		play   func(shop)
@@ -37,6 +43,14 @@ func TestTheRateOfAnOfferIsTrueOrInDoubt(t *testing.T) {
 				s.report(ids[:20], "accept", "b")
 			}
 		}, 0.15, api.OfferDoubts{UncountedPositives: 10}},
+		{"after a no to another offer, and customers return", func(s shop) { page(s); afterNoes(s) }, 0.2, api.OfferDoubts{}},
+		{"after a no, by customers who once refused it", func(s shop) {
+			ids := s.visits(100)
+			s.report(ids, "impression", "b")
+			s.report(ids[:20], "dismiss", "b")
+			s.report(ids[20:40], "accept", "b")
+			afterNoes(s)
+		}, 0.1, api.OfferDoubts{UncountedPositives: 20}},
 		{"impressions are repeated", func(s shop) {
 			ids := s.visits(100)
 			s.report(ids, "impression", "b", "b")

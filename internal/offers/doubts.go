@@ -14,11 +14,20 @@ import (
 // levelDoubts is the level of the log from which further yeses and doubts are counted.
 const levelDoubts = 11
 
+// levelAfterNo is the level from which a yes after a no of its decision is counted or doubted, whatever the customer did before.
+const levelAfterNo = 21
+
 // furtherYes reports whether the outcome is certainly a yes to another offer of a page than the one that was
-// answered first: the customer saw this offer and has never answered it.
-func furtherYes(o *decision.Outcome) bool {
+// answered first: the customer saw this offer and has never given it that answer.
+func furtherYes(o *decision.Outcome, level uint8) bool {
 	return o.Class == decision.Positive && o.Answered() && !follows(o, decision.NoResponse) &&
-		o.Before.Impressions > 0 && o.Before.Positives == 0 && o.Before.Negatives == 0
+		o.Before.Impressions > 0 && o.Before.Negatives == 0 && (o.Before.Positives == 0 || followsNoes(o, level))
+}
+
+// followsNoes reports whether the decision had answers, and all were noes of the customer.
+func followsNoes(o *decision.Outcome, level uint8) bool {
+	return level >= levelAfterNo && o.Answered() && !follows(o, decision.NoResponse) &&
+		!slices.ContainsFunc(o.Earlier, func(k decision.OutcomeKind) bool { return k.Class == decision.Positive })
 }
 
 func follows(o *decision.Outcome, outcomeType string) bool {
@@ -28,12 +37,12 @@ func follows(o *decision.Outcome, outcomeType string) bool {
 // doubts are api.OfferDoubts of one day.
 type doubts struct{ repeatedPositives, uncountedPositives, repeatedImpressions uint32 }
 
-func doubtsOf(o *decision.Outcome, impression bool) (d doubts) {
+func doubtsOf(o *decision.Outcome, impression bool, level uint8) (d doubts) {
 	positive, again := o.Class == decision.Positive, follows(o, o.Type)
 	if positive && o.DecisionID == "" && o.Before.Positives > 0 {
 		d.repeatedPositives = 1
 	}
-	if positive && again && !furtherYes(o) {
+	if positive && (again || followsNoes(o, level)) && !furtherYes(o, level) {
 		d.uncountedPositives = 1
 	}
 	if impression && again && o.Before.Impressions > 0 {

@@ -155,7 +155,7 @@ func entryOf(o *decision.Outcome, impression bool, level uint8) entry {
 		e.group = groupOf(o)
 	}
 	if level >= levelDoubts {
-		e.furtherYes, e.doubts = furtherYes(o), doubtsOf(o, impression)
+		e.furtherYes, e.doubts = furtherYes(o, level), doubtsOf(o, impression, level)
 	}
 	if e.slot = slotOf(o, e.grouped(), contact); level >= levelUnshown && e.Responses > e.Positives && !impression && unshown(o) {
 		e.slot = slotUnshown

@@ -138,6 +138,8 @@ type VariantResult struct {
 	// DegradedWarning says that there is no verdict, and that degraded decisions of this variant or the
 	// champion could explain or hide a difference.
 	DegradedWarning bool `json:"degradedWarning,omitempty"`
+	// ExcessWarning says that a verdict is withheld, as its winner is behind with the Excess of both variants.
+	ExcessWarning bool `json:"excessWarning,omitempty"`
 	// SharedLearning is a warning with its remedy, for people. It is empty unless the variant is a
 	// bandit that also learns from a variant that can choose by data that the bandit does not see.
 	SharedLearning string `json:"sharedLearning,omitempty"`
@@ -247,6 +249,8 @@ func (v *VariantResult) verdict() string {
 		return "it or the champion was reset or replaced"
 	case v.DegradedWarning:
 		return "degraded decisions put it in doubt"
+	case v.ExcessWarning:
+		return "the most frequent customers reverse it"
 	case v.InDoubt():
 		return "late answers could change it"
 	case v.DaysWarning != nil:

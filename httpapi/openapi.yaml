@@ -7296,6 +7296,7 @@ components:
         earlyUntil: {type: string, format: date-time, description: "present if yeses that are still to come could change the comparison with the champion, in a young experiment that ignores silence. `anytime` is then not conclusive. It is the latest time at which that ends; most verdicts come much sooner"}
         resetAt: {type: string, format: date-time, description: "when this variant's model, or the champion, was last reset, restored or replaced by hand, if most of that model's samples are of that day or before. `anytime` is then not conclusive, unless the experiment had ended; absent otherwise"}
         endpoint: {$ref: "#/components/schemas/EndpointDecisions"}
+        excessWarning: {type: boolean, description: "true if a verdict is withheld, as its winner is behind where the most frequent customers count in full (see `excess`); absent otherwise"}
         degradedWarning: {type: boolean, description: "true if there is no verdict, and 1 % or more of the samples of this variant and the champion may be of degraded decisions. These could explain or hide a difference; absent otherwise"}
         sharedLearning: {type: string, description: "a warning with its remedy, if this variant is a thompson_bandit or epsilon_greedy that also learns from a variant that can choose by customer, or a contextual_bandit that learns from an external_endpoint. It may do worse than it does alone, so autoPromote promotes no other variant; absent otherwise"}
         sharedLearningWarning: {type: boolean, description: "true if this challenger's comparison with the champion, by rate or value, goes against a variant with `sharedLearning`. `anytime` is unchanged; absent otherwise"}
@@ -7314,7 +7315,7 @@ components:
       type: object
       required: [reason, message]
       properties:
-        reason: {type: string, enum: [refused, not_active, too_early, split, reset, degraded, late_answers, days, undecided, lower_rate, small_uplift, value, auc, other_challenger, shared_learning]}
+        reason: {type: string, enum: [refused, not_active, too_early, split, reset, degraded, late_answers, days, undecided, lower_rate, small_uplift, value, auc, other_challenger, shared_learning, heavy_customers]}
         message: {type: string, description: "the same in plain words, with its figures"}
     DaysWarning:
       type: object

@@ -33,6 +33,7 @@ type Count struct {
 	// The dispersions of the numbers of samples and of positive ones, of Tally; 0 is 1.
 	dispersion, positiveDispersion float64
 	wholeEffect, wholeDispersion   float64 // with the excess
+	regulars                       *means  // nil without excess
 	earned                         earnings
 	late                           *lateCount       // nil unless a variant has a late answer
 	uncounted                      *uncountedValues // nil unless a variant has one
@@ -123,6 +124,7 @@ func (p *Plan) Evaluate(counts []Count) Results {
 		p.doubt(&results, counts)
 	}
 	results.allowForDegraded()
+	results.allowForExcess(base)
 	if base.uncounted != nil {
 		p.allowForUncounted(&results, counts)
 	}

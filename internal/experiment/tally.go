@@ -189,6 +189,7 @@ func countsOf(all []groups) []Count {
 		c.Samples, c.Positives, c.Excess = g.samples, g.positives, all[i].samples-g.samples
 		c.designEffect, c.earned = g.designEffect(), g.earnings()
 		if c.Excess > 0 {
+			c.regulars = new(all[i].withRegulars(most))
 			c.wholeEffect, c.wholeDispersion = all[i].designEffect(), dispersion(all[i].samples, all[i].nn)
 		}
 		c.dispersion, c.positiveDispersion = dispersion(c.Samples, g.nn), dispersion(c.Positives, g.xx)

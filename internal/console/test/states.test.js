@@ -471,7 +471,7 @@ state("an offer that is better in each channel is first, and values are compared
   await says("", /“convert” and “accept” count the same/);
   await click("Compare by value");
   await says("", /not the price of a purchase/);
-  await page.getByLabel("Value of a yes to poor").fill("50");
+  await page.getByLabel("Value of a yes to poor").fill("50,00");
   await says("", /as shown 800\.00/, /web 2\.0\s% of 900, earns 100\.00/);
   await page.setViewportSize({ width: 390, height: 800 });
   await says("");
@@ -532,7 +532,7 @@ state("an offer whose noes were lost some days ago does not stand out", async ({
   for (const of of [["loan", 200, 10, 5], ["loan", 60, 100, 3], ["loan", 200, 10, 0], ["card", 500, 12, 4], ["card", 500, 12, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });
   await page.reload();
   const text = await says("today", /same customers answer again/);
-  assert.match(text, /loan may be too high: 100\.0\s% were a yes on \d+ \w+, as if noes got lost/);
+  assert.match(text, /loan may be too high: 100\.0\s% were a yes on \d+ \w+, as if noes or impressions got lost/);
   assert.doesNotMatch(text, /loan stands out/);
 });
 

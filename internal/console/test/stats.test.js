@@ -428,6 +428,29 @@ test("an offer does not win because a better one repeats its impressions", () =>
   assert.equal(leader(all, report(2)).winner.offerId, "B");
 });
 
+test("an offer does not win by yeses that may count twice, or not at all", () => {
+  for (const [id, doubt, part] of [["A", "uncountedPositives", 2], ["B", "repeatedPositives", 0.5]]) {
+    const report = tenant(generator(18), (id) => ({ web: [400, { A: 0.11, B: 0.16, C: 0.05 }[id]] })), all = report(7), offer = all.data.find((o) => o.offerId === id);
+    offer.doubts = { [doubt]: offer.positives / 50 };
+    assert.equal(leader(all, report(2)).winner.offerId, "B");
+    offer.doubts = { [doubt]: offer.positives * part };
+    assert.equal(leader(all, report(2)).rival.offerId, "A");
+  }
+});
+
+test("lost impressions are found where some customers say no", (t) => {
+  const random = generator(20), draw = (n, p) => Array.from({ length: n }).filter(() => random() < p).length;
+  const sum = (days) => Object.fromEntries(Object.keys(days[0]).map((k) => [k, days.reduce((n, d) => n + d[k], 0)]));
+  const found = (impressions, noes = () => 0.15) => Array.from({ length: 200 }).filter(() => {
+    const days = Array.from({ length: 14 }, (_, ago) => { const positives = draw(350, 0.1); return { impressions: impressions(ago), positives, responses: positives + draw(350 - positives, noes(ago)) }; });
+    return lostNoes({ ...sum(days.slice(0, 7)), previous: sum(days.slice(7)) }, days.slice(0, 7), together(3));
+  }).length;
+  const lostFor = (days) => (ago) => (ago < days ? 0 : 350);
+  const got = { none: found(lostFor(0)), two: found(lostFor(2)), four: found(lostFor(4)), noesInstead: found(lostFor(4), (ago) => (ago < 4 ? 1 : 0.15)), mailing: found((ago) => (ago % 7 === 6 ? 2450 : 0), () => 0.3) };
+  t.diagnostic(JSON.stringify(got));
+  assert.ok(got.none === 0 && got.two >= 180 && got.four === 200 && got.noesInstead <= 10 && got.mailing <= 10);
+});
+
 test("an offer does not win because a better one had an outage", () => {
   const random = generator(19), rates = { A: 0.16, B: 0.125, C: 0.08, D: 0.08, E: 0.08, F: 0.08 };
   const wins = (offer, lost) => Array.from({ length: 100 }).filter(() =>

@@ -1,8 +1,8 @@
 // What every page is made of: panels with their states, actions with their roles, dialogs.
-import { h, createContext, type ComponentChildren } from "preact";
+import { h, Fragment, createContext, type ComponentChildren } from "preact";
 import { useContext, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ApiError, refresh, type Resource } from "./api";
-import { ago, exact } from "./format";
+import { ago, exact, typed } from "./format";
 
 export interface Me {
   tenantId: string | null; tenantName: string | null; role: string; keyName: string;
@@ -172,4 +172,10 @@ export function Command({ children }: { children: string }) {
     try { await navigator.clipboard.writeText(children); setCopied(true); } catch { /* the text can be selected */ }
   };
   return <span class="command"><code>{children}</code>{navigator.clipboard && <button type="button" onClick={copy}>{copied ? "Copied" : "Copy"}<span class="sr"> {children}</span></button>}</span>;
+}
+
+/** A field for `typed`. One of the type "number" drops the comma of 12,50 in some browsers. */
+export function AmountInput({ value, set, label }: { value: string; set: (text: string) => void; label?: string }) {
+  const wrong = value !== "" && typed(value) === undefined;
+  return <Fragment><input inputMode="decimal" aria-label={label} aria-invalid={wrong} value={value} onInput={(e) => set(e.currentTarget.value)} />{wrong && <small role="alert"> Write it as 1250.50</small>}</Fragment>;
 }

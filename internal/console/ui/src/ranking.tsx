@@ -3,8 +3,8 @@ import { h, Fragment } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { call } from "./api";
 import { customer } from "./crowd";
-import { amount, field, list, pairs, pct, points } from "./format";
-import { Act, ActionsHead, Dialog, Problem, Scroll, Waiting } from "./parts";
+import { amount, field, list, pairs, pct, points, typed } from "./format";
+import { Act, ActionsHead, AmountInput, Dialog, Problem, Scroll, Waiting } from "./parts";
 import { channel, inputs, mostOffers, type Field, type Offer } from "./recall";
 
 const atOnce = ["thompson_bandit", "epsilon_greedy", "contextual_bandit", "online_learner"];
@@ -32,7 +32,7 @@ export function One({ model, offers, fields = [], real, past, round, as, tell }:
   const latest = useRef(0);
   const path = `v1/algorithm-models/${model.id}/score-offer-set?explain=true`;
   const { [channel]: channelId, ...customerAttributes } = who;
-  const body = { customerId: id, channelId, customerAttributes, offers: values.every(Boolean) ? offers.map((o, i) => ({ ...o, value: Number(values[i]) })) : offers };
+  const body = { customerId: id, channelId, customerAttributes, offers: values.every((v) => typed(v) !== undefined) ? offers.map((o, i) => ({ ...o, value: typed(values[i]) })) : offers };
   const look = async () => {
     const turn = ++latest.current;
     try {
@@ -101,7 +101,7 @@ export function One({ model, offers, fields = [], real, past, round, as, tell }:
       {real && ranking && !!channelId && model.modelType === "contextual_bandit" && <p class="why">A contextual bandit does not use the channel of a request. It does if your application also sends it as an attribute of the customer.</p>}
       {real && ranking && <Limits ranking={ranking} valued={valued} />}
       {real && <form class="customer" onSubmit={(e) => e.preventDefault()}>{offers.map((o, i) => (
-        <label>Value of {o.name ?? o.id}<input type="number" step="any" min="0" value={values[i]} onInput={(e) => setValues(values.with(i, e.currentTarget.value))} /></label>
+        <label>Value of {o.name ?? o.id}<AmountInput value={values[i]} set={(text) => setValues(values.with(i, text))} /></label>
       ))}</form>}
       {asked && <Dialog title={`The customer says ${asked.yes ? "yes" : "no"} to ${asked.offer.name ?? asked.offer.id}?`} confirm="Record the answer" run={() => answer(asked)} close={() => setAsked(undefined)}>
         <p>The models of this family that learn take it as a real answer, at once or with their next training. It counts in the figures of this tenant. It cannot be taken back.</p>
@@ -116,7 +116,7 @@ const Limits = ({ ranking, valued }: { ranking: any; valued: boolean }) => (
     {ranking.degraded && <p class="problem">For some offers the endpoint gave no score, or one outside 0 to 1. They have the fallback, or 0 or 1.</p>}
     {ranking.missing?.length > 0 && <p>Scored without {list(ranking.missing.map(field))}, which the model also uses.</p>}
     {ranking.unknown?.length > 0 && <p>The model does not know a value of {list(ranking.unknown.map(field))}: it is new or rare, or a number was sent as text.</p>}
-    <p class="quiet">These are at most {mostOffers} offers of recent outcomes, with the attributes that they had there; your application may send others.{ranking.scores[0].propensity != null && " A bandit also tries offers that are not first."}</p>
+    <p class="quiet">These are at most {mostOffers} offers of recent outcomes, with the attributes that they had there, perhaps for other customers; your application may send others.{ranking.scores[0].propensity != null && " A bandit also tries offers that are not first."}</p>
     <p>{valued ? "Ranked by score × value." : "Ranked without values, as they are not stored with outcomes. If your application sends them, another offer may be first: enter the value of every offer."}</p>
   </div>
 );

@@ -200,7 +200,17 @@ export function lostNoes(week: Periods, days: Count[], z: number): { newest: num
       if (contacts(days[newest]) && upper < least && halved(noes(during), noes(others), z) && !explained(during, upper)) [found, least] = [{ newest, oldest, during }, upper];
     }
   }
-  return found;
+  return found ?? lostImpressions(week, days, z);
+}
+
+/** The days on which an offer had answers and next to no impressions, if its share of yeses was surely higher on them. Its explicit noes
+ *  hide that loss from lostNoes. The answers to a mailing look the same, but they leave the share of the week as it was. */
+function lostImpressions(week: Periods, days: Count[], z: number) {
+  const bare = days.filter((d) => d.responses > 10 * (d.impressions ?? 0)), mostlySilent = (c: Count) => (c.impressions ?? 0) > 1.1 * c.responses;
+  const of = (all: Count[]) => ({ ...add(all), designEffect: week.designEffect }), above = (a: Count, b: Count, z?: number) => share(a) > share(b) && differ(a, b, z);
+  const usual = [...days, week.previous].filter(mostlySilent), during = of(bare);
+  if (!above(during, of(usual), z) || !(contacts(week.previous) ? above(week, week.previous) : usual.length > 1)) return undefined;
+  return { newest: days.indexOf(bare[0]), oldest: days.indexOf(bare.at(-1)!), during };
 }
 
 /** The contacts of an offer's days without a yes, where its other days would give ten or more on each: an outage that has ended. */
@@ -459,13 +469,15 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
   const didBetter = (o: T) => before(o).some((of, i) => beats(of) && !behind(of, before(winner)[i]));
   const rival = ranked.find((o) => o !== winner && (doubted(o) ? ahead(o) || beats(o) || didBetter(o) : (ahead(o) && o.positives >= winner.positives) || elsewhere(o)));
   if (rival) return { rival };
-  // Repeats put an offer behind, too. All offers may have them, so the winner's are taken out as well.
-  const withoutRepeats = (o: T) => ranks.get(o)! * contacts(o) / Math.max(1, o.responses, contacts(o) - (o.doubts?.repeatedImpressions ?? 0));
-  const repeated = ranked.find((o) => !ahead(o) && o.doubts?.repeatedImpressions && withoutRepeats(o) > withoutRepeats(winner));
-  if (repeated) return { rival: repeated };
-  const withoutOutage = (o: T) => ranks.get(o)! * contacts(o) / Math.max(1, contacts(o) - outage(o));
-  const interrupted = ranked.find((o) => outage(o) && withoutOutage(o) > withoutOutage(winner));
-  if (interrupted) return { rival: interrupted };
+  // Doubts and outages move an offer's share by some factor. All offers may have them, so the winner's are taken out as well.
+  const corrections = [
+    (o: T) => contacts(o) / Math.max(1, Math.min(o.responses, contacts(o)), contacts(o) - (o.doubts?.repeatedImpressions ?? 0)),
+    (o: T) => contacts(o) / Math.max(1, contacts(o) - outage(o)),
+    (o: T) => (10 + o.positives + (o.doubts?.uncountedPositives ?? 0)) / (10 + o.positives), // ten more, as in merit
+    (o: T) => Math.max(1 - (o.doubts?.repeatedPositives ?? 0) / (10 + o.positives), 0.5), // a click and its purchase; more are customers who return
+  ];
+  const passing = ranked.find((o) => corrections.some((by) => by(o) > by(winner) && ranks.get(o)! * by(o) > ranks.get(winner)! * by(winner)));
+  if (passing) return { rival: passing };
   const atMix = (o: T) => base.atMix(o)?.share ?? NaN, crossing = base.byChannel && ranked.find((o) => betterIn(o, winner).length > 0 && atMix(o) > atMix(winner));
   return crossing ? { rival: crossing, suits: winner } : { winner };
 }

@@ -4,8 +4,8 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { due, grouped, said, snoozed, Snooze, told } from "./alerts";
 import { base, useGet, useGets } from "./api";
 import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
-import { amount, day, days, list, num, pct, plural, points } from "./format";
-import { Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
+import { amount, day, days, list, num, pct, plural, points, typed } from "./format";
+import { AmountInput, Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
 import { age, alike, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, outage, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
 import { stopped, worst } from "./models";
@@ -228,7 +228,7 @@ function Rows(props: RowsProps) {
   const { offers, order, max, base, values, setValues } = props;
   const [more, setMore] = useState(false), falls = useFalls(), silent = useSilent();
   const sorted = ordered(offers.data, order, base), rows = order === "best" ? sorted.sort((a, b) => Number(silent(a)) - Number(silent(b))) : sorted;
-  const worth = (o: Offer): number | undefined => (values?.get(o.offerId) ? 100 * Number(values.get(o.offerId)) : undefined);
+  const worth = (o: Offer): number | undefined => { const value = typed(values?.get(o.offerId)); return value && 100 * value; };
   const next = useGet<Offers>(more && offers.pagination.cursor ? `${week}&order=${order}&cursor=${encodeURIComponent(offers.pagination.cursor)}` : null);
   return (
     <Fragment>
@@ -241,7 +241,7 @@ function Rows(props: RowsProps) {
           <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) || lifted(o, offers).length ? "" : tone(o, offers, base.of(o))} />}
             <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, compared with ${pct(base.of(o))}`}</span></td>
           {values && <Fragment>
-            <td class="n"><input type="number" step="any" min="0" aria-label={`Value of a yes to ${o.name}`} value={values.get(o.offerId) ?? ""} onInput={(e) => setValues(new Map(values).set(o.offerId, e.currentTarget.value))} /></td>
+            <td class="n"><AmountInput label={`Value of a yes to ${o.name}`} value={values.get(o.offerId) ?? ""} set={(text) => setValues(new Map(values).set(o.offerId, text))} /></td>
             <td class="n strong">{o.rate != null && worth(o) != null ? <Earns of={o} all={offers} base={base} worth={worth(o)!} /> : "–"}</td>
           </Fragment>}
           <td class="n wide">{toLastWeek(o, offers)}</td>
@@ -275,14 +275,14 @@ function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   const fall = falls.find((f) => same(f.offer, o));
   if (fall) return `${fall.ofNoes ? "rose" : "fell"} to ${pct(share(fall.since))} since yesterday`;
   const lost = loss(o, all);
-  if (lost) return `may be too high: ${pct(share(lost.during))} were a yes ${lost.oldest > lost.newest ? `from ${day(all.days[lost.oldest].date)} to` : "on"} ${day(all.days[lost.newest].date)}, as if noes got lost`;
+  if (lost) return `may be too high: ${pct(share(lost.during))} were a yes ${lost.oldest > lost.newest ? `from ${day(all.days[lost.oldest].date)} to` : "on"} ${day(all.days[lost.newest].date)}, as if noes or impressions got lost`;
   const loose = lifted(o, all);
   if (loose.length) return `may be too high: ${list(loose.map(channelName))} ${loose.length > 1 ? "have" : "has"} only yeses`;
   if (outage(o)) return "may be too low: it had days without a yes";
   // Doubts matter where they could move the rate out of its range.
   const d = o.doubts, n = contacts(o);
   if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";
-  if (d && (o.positives + d.uncountedPositives) / (n - d.repeatedImpressions) > o.ciUpper) return "may be too low: impressions or yeses repeat";
+  if (d && (o.positives + d.uncountedPositives) / (n - d.repeatedImpressions) > o.ciUpper) return d.uncountedPositives * n > d.repeatedImpressions * o.positives ? "may be too low: yeses after another answer are not counted" : "may be too low: impressions repeat";
   const young = age(o, all);
   if (young) return `new since ${day(all.days[young - 1].date)}, answers may still come`;
   const is = tone(o, all, mean), part = contacts(o) / contacts(all.total), fair = 1 / all.pagination.total;

@@ -184,6 +184,12 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
       text: `${degraded(r, names)} That could explain or hide a difference.${others(mixed)}${over ? "" : " Repair the endpoint, then let the test run on or start a new one."}`,
     };
   }
+  if (challengers.some((v: any) => v.excessWarning)) {
+    return {
+      answer: "Not decided: the most frequent customers prefer the variant that is behind", decided: false, broken: isOpen(e), harmful: lost.length > 0,
+      text: `They count only in part here. With all their answers the result is the opposite. If they are no robots, decide by the figures by day, which have them.${others(mixed)}`,
+    };
+  }
   if (turned.length) {
     const w = turned[0].daysWarning, said = inDoubt(w, r.days ?? [], (variant) => name(r.variants.find((v: any) => v.variant === variant)));
     return { answer: said.answer, text: said.text + (over ? "" : " If this stays, start a new test.") + others(mixed), decided: false, broken: isOpen(e), harmful: lost.length > 0 };

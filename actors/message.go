@@ -33,6 +33,7 @@ type Rules struct {
 	Bounded      bool // command.LevelBounded
 	OfferNumbers bool // command.LevelOfferNumbers
 	UsualCodes   bool // command.LevelUsualCodes
+	Terms        bool // command.LevelTerms
 }
 
 // Replay is outcomes to be observed again, in log order.

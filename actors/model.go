@@ -243,6 +243,7 @@ func (a *modelActor) load(state []byte) error {
 type leveled interface {
 	SetBounded(bool)
 	SetOfferNumbers(bool)
+	SetTerms(bool)
 }
 
 // follow sets which levels of the log the learner may use.
@@ -250,6 +251,7 @@ func (a *modelActor) follow(r Rules) {
 	if l, ok := a.learner.(leveled); ok {
 		l.SetBounded(r.Bounded)
 		l.SetOfferNumbers(r.OfferNumbers)
+		l.SetTerms(r.Terms)
 	}
 	if l, ok := a.learner.(interface{ SetUsualCodes(bool) }); ok {
 		l.SetUsualCodes(r.UsualCodes)

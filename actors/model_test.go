@@ -413,12 +413,12 @@ func TestNumbersOfOffersFollowTheLevel(t *testing.T) {
 		fresh := (<-m.Capture()).State
 		check := func(after string) {
 			state, err := m.StateJSON(t.Context())
-			if got := strings.Contains(string(state), `"knots":[0,1,2]`); err != nil || got != reached {
+			if got := strings.Contains(string(state), `"knots":[0,1,2]`); err != nil || got != reached || strings.Contains(string(state), `"terms`) != reached {
 				t.Errorf("level reached %t: after %s got %s, %v", reached, after, state, err)
 			}
 		}
 		await(t, func(p *Pending) {
-			m.Send(&Observe{Index: 2, Outcomes: outcomes, Rules: Rules{OfferNumbers: reached}, Pending: p})
+			m.Send(&Observe{Index: 2, Outcomes: outcomes, Rules: Rules{OfferNumbers: reached, Terms: reached}, Pending: p})
 		})
 		check("outcomes")
 		since := &replay{each: func(f func(*decision.Outcome)) error {
@@ -428,7 +428,7 @@ func TestNumbersOfOffersFollowTheLevel(t *testing.T) {
 			return nil
 		}}
 		await(t, func(p *Pending) {
-			m.Send(&Install{Index: 3, State: fresh, Since: since, Rules: Rules{OfferNumbers: reached}, Pending: p})
+			m.Send(&Install{Index: 3, State: fresh, Since: since, Rules: Rules{OfferNumbers: reached, Terms: reached}, Pending: p})
 		})
 		check("a replay")
 	}

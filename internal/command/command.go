@@ -139,6 +139,9 @@ const LevelSets = 17
 // LevelUsualCodes is the level from which an online learner takes a far value as missing only if it looks like a code.
 const LevelUsualCodes = 21
 
+// LevelTerms is the level from which a contextual bandit learns what an offer's changing attributes do for that offer.
+const LevelTerms = 21
+
 // LevelOf returns the least level of a build that can apply a command, 0 of what
 // is none.
 func LevelOf(command []byte) uint8 {

@@ -24,6 +24,8 @@ type TrainOptions struct {
 	Progress func(done float64) // share done in [0, 1]; may be nil
 	// PlainSets makes a logistic regression that builds below command.LevelSets can read.
 	PlainSets bool
+	// NoTerms makes a contextual bandit that builds below command.LevelTerms can read.
+	NoTerms bool
 	// Memory bounds the bytes of the names and values that a training counts, and of the rows
 	// that it caches; 0: any.
 	Memory int

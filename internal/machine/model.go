@@ -318,5 +318,8 @@ func restoreDetails(c, _ any) any {
 
 func (m *Machine) rules() actors.Rules {
 	level := m.Catalogue.Settings().Level
-	return actors.Rules{Bounded: level >= command.LevelBounded, OfferNumbers: level >= command.LevelOfferNumbers, UsualCodes: level >= command.LevelUsualCodes}
+	return actors.Rules{
+		Bounded: level >= command.LevelBounded, OfferNumbers: level >= command.LevelOfferNumbers,
+		UsualCodes: level >= command.LevelUsualCodes, Terms: level >= command.LevelTerms,
+	}
 }

@@ -120,19 +120,25 @@ func configuring(w *core.Write, kind command.Kind, f *catalogue.ModelFields) *co
 	if modelconfig.FirstContact(f.LearningConfig) != nil {
 		h.Level = modelconfig.LevelFirstContact
 	}
-	if crossesSets(f.ModelState) {
-		h.Level = command.LevelSets
-	}
+	h.Level = max(h.Level, levelOf(f.ModelState))
 	return h
 }
 
-// crossesSets reports whether a state is that of a logistic regression with crossed sets.
-func crossesSets(state json.RawMessage) bool {
+// levelOf returns the level of the builds that read all of a state.
+func levelOf(state json.RawMessage) uint8 {
+	type offer struct{ TermsHash uint32 }
 	var s struct {
-		Crosses struct{ Sets json.RawMessage }
+		Crosses struct{ Sets json.RawMessage } // of a logistic regression
+		Offers  []offer                        // of a contextual bandit
 	}
 	_ = json.Unmarshal(state, &s) // what is no object has none
-	return s.Crosses.Sets != nil
+	switch {
+	case slices.ContainsFunc(s.Offers, func(o offer) bool { return o.TermsHash != 0 }):
+		return command.LevelTerms
+	case s.Crosses.Sets != nil:
+		return command.LevelSets
+	}
+	return 0
 }
 
 // UpdateModel changes the given fields of a model.

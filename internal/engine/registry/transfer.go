@@ -302,9 +302,7 @@ func (s *Registry) importExport(ctx context.Context, w core.Write, in Import) (*
 	}
 	h := configuring(&w, command.KindImportModel, &c.Model.Fields)
 	for i := range x.Versions {
-		if crossesSets(x.Versions[i].ModelState) {
-			h.Level = command.LevelSets
-		}
+		h.Level = max(h.Level, levelOf(x.Versions[i].ModelState))
 	}
 	return core.Do[*catalogue.Model](ctx, s.Core, h, c)
 }

@@ -8,6 +8,8 @@
 //
 //	z = Σ_r t_r Σ_j W[r,j]·x_j
 //
+// An offer whose attributes change has a further row for them (see terms.go).
+//
 // Next to its weights a row has sums over its outcomes, from which a centred
 // diagonal posterior follows (see row). A draw for an offer is z + sd·ξ.
 //
@@ -38,14 +40,19 @@ var (
 type offer struct {
 	row
 	seen uint64 // the number of the outcome that it last had
+
+	termsHash uint32 // see terms.go; 0: not known
+	terms     *row   // nil: they have never changed
 }
 
 type table = arms.Table[offer, rowView]
 
 // part is a row's part in an outcome: t is the trait's value.
 type part struct {
-	row *row
-	t   float64
+	row   *row
+	t     float64
+	x     []feature
+	prior []float64 // the variances of its weights
 }
 
 // Learner is the learned state of a model.
@@ -66,10 +73,12 @@ type Learner struct {
 	learned        bool // since the last Publish
 	unbounded      bool // see SetBounded
 	firstNumbers   bool // see SetOfferNumbers
+	noTerms        bool // see SetTerms
 	offerWeights   int  // of the offers' rows, for Bytes; 0: they are to be counted
 
 	// Memory of Observe.
 	features, offerTraits []feature
+	termFeatures          []feature
 	parts                 []part
 	posteriors            []posterior
 	dense                 []float64
@@ -98,7 +107,7 @@ func newLearner(spec *learn.Spec, problems *decision.Problems) *Learner {
 	l := &Learner{
 		config: parseConfig(spec, problems), uses: encode.NewInputs(spec).Uses, due: firstRescale,
 		customer: customerEncoder(), traits: traitsEncoder(), offers: new(table),
-		posteriors: make([]posterior, 1), dense: []float64{0},
+		posteriors: make([]posterior, 1), dense: make([]float64, len(termVariances)),
 	}
 	l.rows = []*row{{w: []float64{startLogOdds}, c: []float64{0}, q: []float64{0}, changed: true}}
 	l.refresh()
@@ -141,7 +150,7 @@ func (l *Learner) Observe(ex *learn.Example) {
 	v := float64(float64(weight*g) * (1 - g))
 	l.move(float64(weight * (ex.Label() - g)))
 	for _, part := range l.parts {
-		part.row.count(l.features, float64(float64(v*part.t)*part.t), 1-float64(tuned.discount*v))
+		part.row.count(part.x, float64(float64(v*part.t)*part.t), 1-float64(tuned.discount*v))
 	}
 	if l.outcomes >= l.due {
 		l.due = next(l.due)
@@ -157,23 +166,23 @@ func (l *Learner) derive() (z, s float64) {
 	}
 	for i, part := range l.parts {
 		p := &l.posteriors[i]
-		p.derive(part.row, l.prior.variance[part.row.group], 1)
-		z += float64(part.t * part.row.dot(l.features))
-		s += float64(float64(part.t*part.t) * p.variance(l.features))
+		p.derive(part.row, part.prior, 1)
+		z += float64(part.t * part.row.dot(part.x))
+		s += float64(float64(part.t*part.t) * p.variance(part.x))
 	}
 	return z, s
 }
 
 // move changes the weights of the parts by an outcome whose error is e.
 func (l *Learner) move(e float64) {
-	for _, f := range l.features {
-		l.dense[f.at] = f.x
-	}
 	for i, part := range l.parts {
+		for _, f := range part.x {
+			l.dense[f.at] = f.x
+		}
 		part.row.move(&l.posteriors[i], l.dense, part.t, e)
-	}
-	for _, f := range l.features {
-		l.dense[f.at] = 0
+		for _, f := range part.x {
+			l.dense[f.at] = 0
+		}
 	}
 	l.learned = true
 }
@@ -189,13 +198,13 @@ func (l *Learner) Unlearn(ex *learn.Example) {
 	l.partsOf(ex, c)
 	z := 0.0
 	for _, part := range l.parts {
-		z += float64(part.t * part.row.dot(l.features))
+		z += float64(part.t * part.row.dot(part.x))
 	}
 	weight := min(ex.Weight, maxWeight)
 	g := encode.Sigmoid(z)
 	v := float64(float64(weight*g) * (1 - g))
 	for _, part := range l.parts {
-		part.row.uncount(l.features, float64(float64(v*part.t)*part.t), 1-float64(tuned.discount*v))
+		part.row.uncount(part.x, float64(float64(v*part.t)*part.t), 1-float64(tuned.discount*v))
 	}
 	l.derive()
 	l.move(-float64(weight * (ex.Label() - g)))
@@ -224,6 +233,7 @@ func (l *Learner) encode(ex *learn.Example) {
 	l.features = l.customer.encode(ex.Row, l.features[:0])
 	if c != nil {
 		c.State.seen = l.outcomes
+		l.watchTerms(&c.State, ex.Offer)
 	}
 	l.partsOf(ex, c)
 }
@@ -249,7 +259,9 @@ func (l *Learner) Bytes() int {
 	const weight, row, input, column = 48, 160, 400, 64
 	if l.offerWeights == 0 && l.offers.Len() > 0 {
 		for _, c := range l.offers.Owned() {
-			l.offerWeights += len(c.State.w)
+			if l.offerWeights += len(c.State.w); c.State.terms != nil {
+				l.offerWeights += len(termVariances)
+			}
 		}
 	}
 	n := l.offers.Bytes(row) + weight*l.offerWeights + 8*len(l.prior.variance)*len(l.customer.groups)
@@ -277,17 +289,22 @@ func (l *Learner) partsOf(ex *learn.Example, c *arms.Cell[offer, rowView]) {
 	l.parts = l.parts[:0]
 	for _, t := range l.offerTraits {
 		l.rows[t.at].changed = true
-		l.parts = append(l.parts, part{l.rows[t.at], t.x})
+		l.parts = append(l.parts, part{l.rows[t.at], t.x, l.features, l.prior.variance[l.rows[t.at].group]})
 	}
 	if c != nil {
 		l.offers.Touch(c)
 		if l.offerWeights > 0 {
 			l.offerWeights += len(l.customer.groups) - len(c.State.w)
 		}
-		l.parts = append(l.parts, part{&c.State.row, 1})
+		l.parts = append(l.parts, part{&c.State.row, 1, l.features, l.prior.variance[groupOffer]})
 	}
 	for _, p := range l.parts {
 		p.row.extend(len(l.customer.groups))
+	}
+	if c != nil && c.State.terms != nil {
+		c.State.terms.extend(l.termColumns())
+		l.termFeatures, _ = l.traits.terms(ex.Offer, l.termFeatures[:0])
+		l.parts = append(l.parts, part{c.State.terms, 1, l.termFeatures, termVariances})
 	}
 }
 
@@ -297,7 +314,7 @@ func (l *Learner) grow() {
 	for i := len(l.rows); i < len(l.traits.groups); i++ {
 		l.rows = append(l.rows, &row{group: traitGroup(&l.traits, i)})
 	}
-	l.dense = append(l.dense, make([]float64, len(l.customer.groups)-len(l.dense))...)
+	l.dense = append(l.dense, make([]float64, max(len(l.customer.groups)-len(l.dense), 0))...)
 	l.refresh()
 }
 
@@ -362,6 +379,10 @@ func (l *Learner) ResetArm(offerID string, rate, mass float64) {
 		r.w[0] = (math.Log(p/(1-p)) - l.rows[0].w[0]) * known / (1 + known)
 	}
 	l.offerWeights -= min(len(c.State.w)-len(r.w), l.offerWeights)
+	if c.State.terms != nil {
+		c.State.terms = new(row)
+		c.State.terms.extend(1) // or Publish would, which must not change the state
+	}
 	c.State.row = r
 	l.offers.Touch(c)
 	l.learned = true

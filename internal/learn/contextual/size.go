@@ -95,12 +95,18 @@ func (l *Learner) CheckRange() (err error) {
 			return decision.Invalid("modelState.factors", "must be numbers from %v to %v, got %g", minFactor, maxFactor, factors[i])
 		}
 	}
-	l.each(func(r *row) {
+	check := func(r *row) {
 		for _, numbers := range [...][]float64{{r.n}, r.w, r.c, r.q} {
 			if i := slices.IndexFunc(numbers, func(x float64) bool { return math.Abs(x) > maxNumber }); i >= 0 && err == nil {
 				err = decision.Invalid("modelState", "information, weights, sums and squares must be from %g to %g, got %g", -maxNumber, maxNumber, numbers[i])
 			}
 		}
-	})
+	}
+	l.each(check)
+	for _, c := range l.offers.Owned() {
+		if c.State.terms != nil {
+			check(c.State.terms)
+		}
+	}
 	return err
 }

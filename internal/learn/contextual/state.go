@@ -52,6 +52,13 @@ type offerDoc struct {
 	OfferID string `json:"offerId"`
 	Seen    uint64 `json:"seen"`
 	rowDoc
+	termsDoc
+}
+
+// termsDoc is what version 2 of the state adds to an offer.
+type termsDoc struct {
+	TermsHash uint32  `json:"termsHash,omitempty"`
+	Terms     *rowDoc `json:"terms,omitempty"`
 }
 
 func (l *Learner) document() document {
@@ -60,7 +67,11 @@ func (l *Learner) document() document {
 		d.Traits = append(d.Traits, r.document())
 	}
 	for _, c := range l.offers.Owned() {
-		d.Offers = append(d.Offers, offerDoc{c.ID, c.State.seen, c.State.document()})
+		o := offerDoc{c.ID, c.State.seen, c.State.document(), termsDoc{TermsHash: c.State.termsHash}}
+		if c.State.terms != nil {
+			o.Terms = new(c.State.terms.document())
+		}
+		d.Offers = append(d.Offers, o)
 	}
 	return d
 }
@@ -121,6 +132,13 @@ func (l *Learner) restore(d *document) error {
 		c.State.group, c.State.seen = groupOffer, o.Seen
 		if err := c.State.restore(&o.rowDoc, len(l.customer.groups)); err != nil {
 			return fmt.Errorf("offers[%d]: %w", i, err)
+		}
+		if c.State.termsHash = o.TermsHash; o.TermsHash != 0 && o.Terms != nil {
+			c.State.terms = new(row)
+			if err := c.State.terms.restore(o.Terms, l.termColumns()); err != nil {
+				return fmt.Errorf("offers[%d].terms: %w", i, err)
+			}
+			c.State.terms.extend(1)
 		}
 		l.offers.Touch(c)
 	}
@@ -214,12 +232,17 @@ func (l *Learner) parseState(raw json.RawMessage, problems *decision.Problems) {
 	}
 }
 
-const stateVersion = 1
+// The versions of the binary form. The second is written only where an offer has a termsDoc.
+const stateVersion, termsVersion = 1, 2
 
 // AppendState appends the state's binary form.
 func (l *Learner) AppendState(dst []byte) []byte {
 	d := l.document()
-	dst = append(dst, stateVersion)
+	version := byte(stateVersion)
+	if slices.ContainsFunc(d.Offers, func(o offerDoc) bool { return o.TermsHash != 0 }) {
+		version = termsVersion
+	}
+	dst = append(dst, version)
 	dst = wire.AppendUvarint(dst, d.Outcomes)
 	dst = wire.AppendUvarint(dst, d.Due)
 	dst = appendAttributes(dst, d.Attributes)
@@ -237,7 +260,9 @@ func (l *Learner) AppendState(dst []byte) []byte {
 		o := &d.Offers[i]
 		dst = wire.AppendString(dst, o.OfferID)
 		dst = wire.AppendUvarint(dst, o.Seen)
-		dst = o.append(dst)
+		if dst = o.append(dst); version == termsVersion {
+			dst = cmp.Or(o.Terms, &rowDoc{}).append(wire.AppendUvarint(dst, uint64(o.TermsHash)))
+		}
 	}
 	return dst
 }
@@ -278,8 +303,9 @@ func appendFloats(dst []byte, values []float64) []byte {
 
 func (l *Learner) readState(state string) error {
 	r := wire.NewReader(state)
-	if v := r.Byte(); v != stateVersion {
-		r.Fail("state version %d, want %d", v, stateVersion)
+	version := r.Byte()
+	if version != stateVersion && version != termsVersion {
+		r.Fail("state version %d, want %d or %d", version, stateVersion, termsVersion)
 	}
 	d := document{Outcomes: r.Uvarint(), Due: r.Uvarint(), Attributes: readAttributes(&r), OfferAttributes: readAttributes(&r)}
 	for range r.Count(1) {
@@ -289,7 +315,14 @@ func (l *Learner) readState(state string) error {
 		d.Traits = append(d.Traits, readRow(&r))
 	}
 	for range r.Count(minRowSize + 2) {
-		d.Offers = append(d.Offers, offerDoc{r.String(), r.Uvarint(), readRow(&r)})
+		o := offerDoc{OfferID: r.String(), Seen: r.Uvarint(), rowDoc: readRow(&r)}
+		if version == termsVersion {
+			o.TermsHash = uint32(r.Uvarint())
+			if terms := readRow(&r); len(terms.Weights) > 0 {
+				o.Terms = &terms
+			}
+		}
+		d.Offers = append(d.Offers, o)
 	}
 	if err := r.Close(); err != nil {
 		return fmt.Errorf("contextual: state: %w", err)

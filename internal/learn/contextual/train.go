@@ -14,5 +14,6 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if err := problems.Err(); err != nil {
 		return learn.Trained{}, err
 	}
+	all.noTerms, fitting.noTerms = opts.NoTerms, opts.NoTerms
 	return learn.TrainInOrder(ctx, "contextual.Train", all, fitting, src, opts)
 }

@@ -37,8 +37,9 @@ const leastAlpha = 1e-3
 // exploration.
 type rowView struct {
 	base, floor float32
-	n           float32 // the information of its outcomes
-	cells       []cell  // by feature
+	n           float32  // the information of its outcomes
+	cells       []cell   // by feature
+	terms       *rowView // of an offer, if it has that row
 }
 
 // cell has a weight, P_j and 2μ_j of the posterior, and the row's sum q_j.
@@ -63,11 +64,17 @@ func (l *Learner) Publish() learn.View {
 	v.prior = l.prior.variance
 	for i, r := range l.rows {
 		if r.changed || v.rows[i] == nil {
-			v.rows[i] = l.render(r)
+			v.rows[i] = l.render(r, l.prior.variance[r.group])
 			r.changed = false
 		}
 	}
-	l.offers.Publish(func(o *offer) *rowView { return l.render(&o.row) })
+	l.offers.Publish(func(o *offer) *rowView {
+		own := l.render(&o.row, l.prior.variance[groupOffer])
+		if o.terms != nil {
+			own.terms = l.render(o.terms, termVariances)
+		}
+		return own
+	})
 	l.view, l.learned, l.grown = v, false, false
 	return v
 }
@@ -80,10 +87,10 @@ func (l *Learner) alpha() float64 {
 	return l.config.exploration * tuned.alpha * min(math.Pow(12/offers, tuned.offers)*math.Pow(8/attributes, tuned.attributes), tuned.most)
 }
 
-func (l *Learner) render(r *row) *rowView {
+func (l *Learner) render(r *row, prior []float64) *rowView {
 	p := &l.posteriors[0]
 	r.extend(1)
-	p.derive(r, l.prior.variance[r.group], tuned.kappa)
+	p.derive(r, prior, tuned.kappa)
 	v := &rowView{base: float32(p.base), floor: float32(p.floor), n: float32(r.n), cells: make([]cell, len(r.w))}
 	v.cells[0].w = float32(r.w[0])
 	for j := 1; j < len(r.w); j++ {
@@ -124,6 +131,7 @@ type short struct {
 // scratch is the memory of a decision.
 type scratch struct {
 	features, traits []feature
+	terms            []feature
 	short            []short // the features again
 	known            []known // by the row of a trait: what it says of this customer
 	categories       []category
@@ -176,6 +184,10 @@ func (v *view) offer(s *scratch, id string, attributes decision.Row) normal {
 		if t.at > 0 {
 			variance += tuned.shared * t.x * t.x * k.variance
 		}
+	}
+	if own != nil && own.terms != nil {
+		more, wider := v.scoreTerms(s, own.terms, attributes)
+		z, variance = z+more, variance+wider
 	}
 	return normal{z, v.alpha * math.Sqrt(variance)}
 }
@@ -289,7 +301,17 @@ func (v *view) explain(s *scratch, req *learn.Request, res *learn.Result) {
 	}
 	if r := v.row(req.OfferID); r != nil {
 		add(r, 1)
-		res.Explanations = append(res.Explanations, learn.Explanation{Name: "offer.id", Value: float64(r.cells[0].w)})
+		constant := float64(r.cells[0].w)
+		if r.terms != nil {
+			constant += float64(r.terms.cells[0].w)
+			s.terms, _ = v.traits.terms(req.Offer, s.terms[:0])
+			for _, f := range s.terms[1:] {
+				if int(f.at) < len(r.terms.cells) {
+					constants[(f.at-1)/2] += float64(r.terms.cells[f.at].w) * f.x
+				}
+			}
+		}
+		res.Explanations = append(res.Explanations, learn.Explanation{Name: "offer.id", Value: constant})
 	}
 	for _, in := range v.traits.inputs {
 		res.Explanations = append(res.Explanations, learn.Explanation{Name: "offer." + in.name, Value: constants[in.ordinal]})

@@ -1,0 +1,111 @@
+package contextual
+
+import (
+	"bytes"
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/learn"
+)
+
+// promotion is a market of two offers. A has a rate of 15 %. B has 38 % in a promotion, and otherwise 3 %.
+type promotion struct {
+	name    string
+	on, off decision.Row
+	both    bool // A has the attribute too
+	lasts   int  // decisions
+}
+
+var promotions = []promotion{
+	{"null or 10", number("discount", 10), nil, false, 1},
+	{"null or 10, for long", number("discount", 10), nil, false, 500},
+	{"0 or 20 for both", number("discount", 20), number("discount", 0), true, 1},
+	{"true or false for both", decision.Row{{Name: "free", Kind: decision.Bool, Num: 1}}, decision.Row{{Name: "free", Kind: decision.Bool}}, true, 1},
+}
+
+// play returns what the last half of 4000 decisions earn: 0.265 at best.
+func (p *promotion) play(l *Learner, rng *rand.Rand) (earned float64) {
+	for i := range 4000 {
+		req := learn.RankRequest{Row: number("age", rng.NormFloat64()), Rand: rng, Offers: []learn.Candidate{{ID: "A", Value: 1}, {ID: "B", Value: 1, Attributes: p.off}}}
+		rates := []float64{0.15, 0.03}
+		if i/p.lasts%2 == 1 {
+			req.Offers[1].Attributes, rates[1] = p.on, 0.38
+		}
+		if p.both {
+			req.Offers[0].Attributes = req.Offers[1].Attributes
+		}
+		k := firstOf(req.Offers, l.Publish().(learn.RankView).Rank(&req, nil))
+		l.Observe(&learn.Example{Row: req.Row, OfferID: req.Offers[k].ID, Offer: req.Offers[k].Attributes, Positive: rng.Float64() < rates[k], Weight: 1})
+		if i >= 2000 {
+			earned += rates[k] / 2000
+		}
+	}
+	return earned
+}
+
+func TestAPromotionThatHelpsOneOffer(t *testing.T) {
+	const runs = 20
+	for _, p := range promotions {
+		var earned [2]float64
+		for run := range 2 * runs {
+			l := newLearner(&learn.Spec{}, new(decision.Problems))
+			l.SetTerms(run%2 == 1)
+			earned[run%2] += p.play(l, rand.New(rand.NewPCG(uint64(run/2), 1))) / runs
+		}
+		t.Logf("%s: %.3f without terms, %.3f with them", p.name, earned[0], earned[1])
+		if earned[1] < 0.245 {
+			t.Errorf("%s: earns %.3f of 0.265", p.name, earned[1])
+		}
+	}
+}
+
+func TestTermsAreStoredAndExplained(t *testing.T) {
+	for version, terms := range map[byte]bool{1: false, 2: true} {
+		l, p := newLearner(&learn.Spec{}, new(decision.Problems)), promotions[2]
+		l.SetTerms(terms)
+		p.play(l, rand.New(rand.NewPCG(1, 1)))
+		state := l.AppendState(nil)
+		text, _ := l.StateJSON()
+		loaded, err := Load(learn.Spec{}, string(state))
+		parsed, err2 := New(learn.Spec{}, text)
+		if err != nil || err2 != nil || state[0] != version || bytes.Contains(text, []byte("terms")) != terms {
+			t.Fatalf("got %v, %v and version %d, want %d", err, err2, state[0], version)
+		}
+		for _, same := range []*Learner{l, loaded.(*Learner), parsed.(*Learner)} {
+			same.SetTerms(terms)
+			if p.play(same, rand.New(rand.NewPCG(2, 1))); !bytes.Equal(same.AppendState(nil), l.AppendState(nil)) || same.Bytes() != l.Bytes() {
+				t.Errorf("version %d: a copy learns something else", version)
+			}
+		}
+		var res learn.Result
+		l.Publish().Score(&learn.Request{Row: number("age", 1), OfferID: "B", Offer: p.on, Explain: true}, &res)
+		z := res.Baseline
+		for _, e := range res.Explanations {
+			z += e.Value
+		}
+		if math.Abs(learn.Sigmoid(z)-res.Score) > 1e-5 {
+			t.Errorf("the explanations add up to %v, want %v", learn.Sigmoid(z), res.Score)
+		}
+	}
+}
+
+// Where a discount does the same for all offers, rows of terms have only noise to learn.
+func TestTermsCostLittleWhereOffersAgree(t *testing.T) {
+	const runs = 10
+	for _, s := range append([]sale{{name: "50 offers", offers: 50, discount: anyDiscount}}, sales[:2]...) {
+		var way, distance [2]float64
+		for run := range 2 * runs {
+			l, rng := newLearner(&learn.Spec{}, new(decision.Problems)), rand.New(rand.NewPCG(uint64(run/2), 1))
+			l.SetTerms(run%2 == 1)
+			s.teach(l, rng, 4000)
+			w, d := s.measure(l, rng)
+			way[run%2], distance[run%2] = way[run%2]+w/runs, distance[run%2]+d/runs
+		}
+		t.Logf("%s: without terms and with them, %.3f of the way, at a distance of %.3f", s.name, way, distance)
+		if way[1] < way[0]-0.05 {
+			t.Errorf("%s: got %.3f of the way, and %.3f without terms", s.name, way[1], way[0])
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"sync"
 	"time"
 
@@ -117,7 +118,8 @@ func (n *Node) snapshotNow() {
 	start := time.Now()
 	ctx, cancel := n.untilStop()
 	defer cancel()
-	if err := n.Snapshot(ctx); err != nil {
+	err := n.Snapshot(ctx)
+	if n.snapshotFailed.Store(err != nil); err != nil {
 		if !errors.Is(err, context.Canceled) && !errors.Is(err, logentry.ErrStopped) {
 			n.log.Error().Err(err).Msg("snapshot failed; the log grows until one succeeds")
 		}
@@ -130,12 +132,15 @@ func (n *Node) raiseHighWater() {
 	if n.full.is.Load() {
 		return
 	}
-	err := n.writeMarks()
+	_, err := os.Stat(n.dir.Log.Path) // it is open, so it would take writes that no start can read
+	if err == nil {
+		err = n.writeMarks()
+	}
 	switch {
 	case errors.Is(err, snapshot.ErrSync):
 		n.fail(err)
 	case errors.Is(err, fs.ErrNotExist):
-		n.fail(fmt.Errorf("the data directory %s is gone: %w", n.cfg.DataDir, err))
+		n.fail(fmt.Errorf("the data directory %s or its log is gone: %w", n.cfg.DataDir, err))
 	case err != nil:
 		n.log.Error().Err(err).Msg("high-water mark not written")
 	}

@@ -54,12 +54,15 @@ type Node struct {
 		ahead atomic.Uint64 // the index that a majority has applied without this node; 0: none goes on
 	}
 
-	leadsSince atomic.Int64           // when this node became the leader, Unix milliseconds; 0: it is not, or only just
-	renewed    atomic.Int64           // when the last renewal began, Unix milliseconds; see retention.go
-	barrier    atomic.Uint64          // index of this node's first entry as leader; 0: none
-	caughtUp   atomic.Bool            // latched: see Ready
-	waits      atomic.Pointer[string] // what an empty node waits for; nil: nothing
-	due        chan struct{}          // a snapshot is due; holds one
+	leadsSince atomic.Int64 // when this node became the leader, Unix milliseconds; 0: it is not, or only just
+	renewed    atomic.Int64 // when the last renewal began, Unix milliseconds; see retention.go
+
+	snapshotFailed, renewalFailed atomic.Bool // the last ones that were due
+
+	barrier  atomic.Uint64          // index of this node's first entry as leader; 0: none
+	caughtUp atomic.Bool            // latched: see Ready
+	waits    atomic.Pointer[string] // what an empty node waits for; nil: nothing
+	due      chan struct{}          // a snapshot is due; holds one
 
 	shutdown atomic.Pointer[func() raft.Future] // stops Raft, once; nil: it does not run
 	failure  atomic.Pointer[error]

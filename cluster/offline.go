@@ -56,6 +56,10 @@ func (n *Node) Latest(ctx context.Context) (*snapshot.Source, error) {
 	if err != nil {
 		return nil, err
 	}
+	if last := n.raft.LastIndex(); len(infos) == 0 && n.Serving() != nil && last > 1 {
+		return nil, decision.Errorf(decision.KindConflict, "this node has %d entries in its log, and applies them when there is a leader; "+
+			"do not empty its data directory: if most nodes are lost, stop it and run `praetor cluster recover`", last)
+	}
 	if len(infos) == 0 {
 		return nil, decision.Errorf(decision.KindConflict, "nothing was ever written to this node; there is nothing to back up")
 	}

@@ -66,14 +66,50 @@ func TestOlderCopyDoesNotVote(t *testing.T) {
 // The log of a deleted directory is still open, and would take writes that no start can read.
 func TestDeletedDirectoryStopsTheNode(t *testing.T) {
 	t.Parallel()
+	for _, file := range []string{"", "/raft.db"} {
+		cfg := testConfig(t)
+		n := open(t, cfg, &counter{})
+		ready(t, n)
+		propose(t, n, "a")
+		must(t, os.RemoveAll(cfg.DataDir+file))
+		n.raiseHighWater()
+		if err := n.Err(); err == nil || !strings.Contains(err.Error(), "is gone") {
+			t.Errorf("got %v, want a node that stopped as DATA%s is gone", err, file)
+		}
+	}
+}
+
+func TestFailingSnapshotsAreInTheStatus(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t)
 	n := open(t, cfg, &counter{})
 	ready(t, n)
 	propose(t, n, "a")
-	must(t, os.RemoveAll(cfg.DataDir))
-	n.raiseHighWater()
-	if err := n.Err(); err == nil || !strings.Contains(err.Error(), "is gone") {
-		t.Errorf("got %v, want a node that stopped as its directory is gone", err)
+	dir := cfg.DataDir + "/snapshots"
+	must(t, os.Rename(dir, dir+".away"))
+	must(t, os.WriteFile(dir, nil, 0o600))
+	if n.snapshotNow(); !n.Status().SnapshotsFail {
+		t.Error("got no failure")
+	}
+	must(t, os.Remove(dir))
+	must(t, os.Rename(dir+".away", dir))
+	propose(t, n, "b")
+	if n.snapshotNow(); n.Status().SnapshotsFail {
+		t.Error("got a failure after a good snapshot")
+	}
+}
+
+func TestTheLastCopyDoesNotCallItselfEmpty(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, nil)
+	c.start(t, 0, 1, 2)
+	c.agree(t, propose(t, c.nodes[c.leader(t)], "a").Index)
+	for i := range c.nodes {
+		c.kill(t, i)
+	}
+	c.start(t, 0)
+	if _, err := c.nodes[0].Backup(t.Context()); err == nil || !strings.Contains(err.Error(), "cluster recover") {
+		t.Errorf("got %v, want the advice to recover", err)
 	}
 }
 

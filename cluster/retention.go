@@ -47,13 +47,15 @@ func (n *Node) renewNow() <-chan time.Time {
 	}
 	ctx, cancel := n.untilStop()
 	defer cancel()
-	if err := n.renew(ctx); err != nil {
+	err := n.renew(ctx)
+	if n.renewalFailed.Store(err != nil); err != nil {
 		if ctx.Err() == nil {
 			n.log.Warn().Err(err).Msg("the log was not rewritten, and may have erased data for longer than --log-retention; trying again later")
 		}
 		return time.After(min(period, 10*time.Minute))
 	}
 	n.noteRenewal(start)
+	n.snapshotFailed.Store(false)
 	n.log.Info().Dur("took", time.Since(start)).Msg("snapshot taken and log rewritten")
 	return time.After(period - time.Since(start))
 }

@@ -54,7 +54,10 @@ type Status struct {
 	// LogAhead is a fact on every node. A log that seems behind may only have had no entry since this node started.
 	LogAhead time.Duration `metric:"log_ahead_seconds" help:"How far the log's time is ahead of most nodes' clocks, if by more than a minute; else 0. On a node alone see clock_skew_seconds."`
 	DiskFull bool          `metric:"disk_full" help:"1 while the disk with the log is full: the node takes no writes."`
-	Claimed  bool          `metric:"other_cluster" help:"1 while a node calls this one as a member of another cluster, or this node refuses writes after such a call."`
+
+	SnapshotsFail bool `metric:"snapshots_failing" help:"1 if the last snapshot or rewrite of the log failed: the log grows, and erased data stays in it."`
+
+	Claimed bool `metric:"other_cluster" help:"1 while a node calls this one as a member of another cluster, or this node refuses writes after such a call."`
 	// ClockSteps is how far the log's time has followed steps of the clocks, in sum:
 	// time that does not count for lifetimes.
 	ClockSteps time.Duration `metric:"clock_steps_seconds" help:"How far the log's time has followed steps of the clocks, downtime among them: it does not count for what is stored for a time."`
@@ -81,9 +84,10 @@ func (n *Node) Status() Status {
 		LeaderID: leader, LeaderAddress: leaderAddress,
 		LastIndex: n.raft.LastIndex(), CommitIndex: n.raft.CommitIndex(), AppliedIndex: n.AppliedIndex(),
 		HighWater: n.dir.HighWater.Index(), LastContact: -1,
-		LevelsAhead: int(n.cfg.Level) - int(n.Level()),
-		DiskFull:    n.full.is.Load(),
-		ClockSkew:   millis(n.clock.skew.Load()), ClockSteps: millis(n.fsm.Time().Steps),
+		LevelsAhead:   int(n.cfg.Level) - int(n.Level()),
+		DiskFull:      n.full.is.Load(),
+		SnapshotsFail: n.snapshotFailed.Load() || n.renewalFailed.Load(),
+		ClockSkew:     millis(n.clock.skew.Load()), ClockSteps: millis(n.fsm.Time().Steps),
 		LogAhead:      n.logAhead(),
 		LeaderChanges: n.leaderChanges.Load(), LogWrites: n.logWrites.Read(), Commits: n.commits.Read(),
 	}

@@ -116,6 +116,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} is full within a day"
           runbook: docs/runbook.md#praetordiskfull
 
+      - alert: PraetorSnapshotsFail
+        expr: praetor_snapshots_failing == 1 unless praetor_disk_full == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot take a snapshot or rewrite its log"
+          runbook: docs/runbook.md#praetorsnapshotsfail
+
       - alert: PraetorBackupFails
         expr: increase(praetor_backup_failures_total[30m]) > 0
         labels: {severity: warning}

@@ -79,6 +79,7 @@ var symptoms = []symptom{
 		return v == 0 && known && float64(time.Now().Unix())-started > 3600
 	}, Ailment{"praetorbackupfails", "--backup-dir has no backup of this cluster", "look at the log of the node that leads; all nodes need the same place"}},
 	{"praetor_backups_foreign", above(0), Ailment{"foreign-backups", "--backup-dir has backups of another cluster, from before a restore or a recovery, or of an older build", "if this cluster began empty by mistake, restore one; else move or delete them once it has enough of its own, as --backup-keep does not"}},
+	{"praetor_snapshots_failing", above(0), Ailment{"praetorsnapshotsfail", "the last snapshot or rewrite of the log failed", "the node's log says why; mend it before the node restarts"}},
 	{"praetor_lake_failing", above(0), Ailment{"praetorlakelags", "the lake cannot be written", "the node's log says why"}},
 	{"praetor_lake_lag_seconds", above(3600), Ailment{"praetorlakelags", "the lake does not have the last hour", "look at the log of the node that leads"}},
 	{"praetor_certificates_unusable", above(0), Ailment{"praetorcertificateunusable", "the files of a certificate cannot be used", "the node's log says why; mend them before the node restarts"}},

@@ -3,6 +3,7 @@ package decisionlog
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -38,7 +39,7 @@ func (l *Log) erase(tenant, content, ending string) bool {
 	f := l.files
 	name := sha256.Sum256([]byte(content))
 	path := filepath.Join(f.options.Dir, tenant, hex.EncodeToString(name[:])+ending)
-	f.mu.Lock() // eraseOne removes the file unless it is asked for again
+	f.mu.Lock() // eraseIn removes the file unless it is asked for again
 	defer f.mu.Unlock()
 	err := durable.MkdirAll(filepath.Dir(path), 0o700) // what is queued may be the tenant's first
 	if err == nil {
@@ -63,25 +64,37 @@ type removal struct {
 	now              func() decision.Time
 }
 
-// readRemoval reads a file that erase made.
-func readRemoval(path string, now func() decision.Time) (*removal, error) {
-	content, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
+// readRemovals reads files that erase made for a tenant. It joins the lists: each removal is a pass over all its files.
+func readRemovals(tenant string, paths []string, now func() decision.Time) (all []*removal, err error) {
+	var listed []erasure.Erasure
+	for _, path := range paths {
+		content, err := os.ReadFile(path)
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // asked for twice and done, or deleted with its tenant
+		case err != nil:
+			return nil, err
+		case filepath.Ext(path) == endMissed:
+			list, err := erasure.Read(string(content))
+			if err != nil {
+				return nil, err
+			}
+			listed = append(listed, list.After(0)...)
+		case filepath.Ext(path) == endErase:
+			all = append(all, &removal{customer: string(content), member: jsontext.AppendString([]byte(`"customerId":`), string(content))})
+		default:
+			before, importID, _ := strings.Cut(string(content), "\n")
+			all = append(all, &removal{before: before, importID: importID, member: jsontext.AppendString([]byte(`"importId":`), importID)})
+		}
 	}
-	if filepath.Ext(path) == endMissed {
-		list, err := erasure.Read(string(content))
-		return &removal{list: list, tenant: filepath.Base(filepath.Dir(path)), now: now}, err
+	slices.SortFunc(listed, func(a, b erasure.Erasure) int { return cmp.Or(cmp.Compare(a.Index, b.Index), cmp.Compare(a.At, b.At)) })
+	for part := range slices.Chunk(listed, erasure.Max) {
+		list := &erasure.List{}
+		for _, e := range part {
+			list.Add(e)
+		}
+		all = append(all, &removal{list: list, tenant: tenant, now: now})
 	}
-	if filepath.Ext(path) == endErase {
-		e := &removal{customer: string(content)}
-		e.member = jsontext.AppendString([]byte(`"customerId":`), e.customer)
-		return e, nil
-	}
-	e := &removal{}
-	e.before, e.importID, _ = strings.Cut(string(content), "\n")
-	e.member = jsontext.AppendString([]byte(`"importId":`), e.importID)
-	return e, nil
+	return all, nil
 }
 
 // has reports whether a record is to be erased. The text of ids has their order.
@@ -113,58 +126,59 @@ func (e *removal) hasLine(line []byte) bool {
 // eraseAll completes the growing files of the tenants with records to be erased, and
 // has these removed from the complete ones in the background.
 func (f *files) eraseAll(all []string) {
-	if len(all) == 0 {
-		return
+	byDir := map[string][]string{}
+	for _, path := range all {
+		byDir[filepath.Dir(path)] = append(byDir[filepath.Dir(path)], path)
 	}
-	for key, g := range f.growing {
-		if slices.ContainsFunc(all, func(path string) bool { return filepath.Base(filepath.Dir(path)) == key.tenant }) {
-			f.finish(key, g)
-		}
-	}
-	f.erasures.Add(1)
-	f.later(func() {
-		defer f.erasures.Add(-1)
-		for _, path := range all {
-			if err := f.eraseOne(path); err != nil {
-				f.mu.Lock()
-				f.warn(err)
-				f.erasing = append(f.erasing, path) // tried again
-				f.mu.Unlock()
+	for dir, paths := range byDir {
+		f.finishTenant(filepath.Base(dir))
+		f.erasures.Add(1)
+		f.later(func() {
+			defer f.erasures.Add(-1)
+			if len(paths) > 1 && f.eraseIn(dir, paths...) == nil {
+				return
 			}
-		}
-	})
+			for _, path := range paths { // one that is damaged holds up no other
+				if err := f.eraseIn(dir, path); err != nil {
+					f.mu.Lock()
+					f.warn(err)
+					f.erasing = append(f.erasing, path) // tried again
+					f.mu.Unlock()
+				}
+			}
+		})
+	}
 }
 
-func (f *files) eraseOne(path string) error {
-	e, err := readRemoval(path, f.options.now)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil // asked for twice and done, or deleted with its tenant
-	}
+// eraseIn carries out requests of the tenant with a directory.
+func (f *files) eraseIn(dir string, paths ...string) error {
+	removals, err := readRemovals(filepath.Base(dir), paths, f.options.now)
 	if err != nil {
 		return err
 	}
 	f.mu.Lock()
-	complete := slices.Clone(f.complete)
+	complete := slices.DeleteFunc(slices.Clone(f.complete), func(c completeFile) bool { return filepath.Dir(c.path) != dir })
 	f.mu.Unlock()
-	for _, c := range complete {
-		if filepath.Dir(c.path) != filepath.Dir(path) {
-			continue
+	for _, e := range removals {
+		for _, c := range complete {
+			size, err := rewriteWithout(c.path, e)
+			if errors.Is(err, fs.ErrNotExist) {
+				continue // deleted meanwhile
+			}
+			if err != nil {
+				return err
+			}
+			f.resize(c.path, size)
 		}
-		size, err := rewriteWithout(c.path, e)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue // deleted meanwhile
-		}
-		if err != nil {
-			return err
-		}
-		f.resize(c.path, size)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !slices.Contains(f.erasing, path) { // else asked for again, for what was logged since
-		_ = os.Remove(path)
-		_ = os.Remove(filepath.Dir(path)) // goes when it is empty
+	for _, path := range paths {
+		if !slices.Contains(f.erasing, path) { // else asked for again, for what was logged since
+			_ = os.Remove(path)
+		}
 	}
+	_ = os.Remove(dir) // goes when it is empty
 	return nil
 }
 

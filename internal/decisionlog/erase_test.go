@@ -67,7 +67,7 @@ func TestEraseCustomerAgain(t *testing.T) {
 	customer := some("a").CustomerID
 	l.erase("acme", customer, endErase)
 	l.erase("acme", customer, endErase)
-	if err := l.files.eraseOne(l.files.erasing[0]); err != nil { // one that began earlier ends now
+	if err := l.files.eraseIn(filepath.Join(o.Dir, "acme"), l.files.erasing[0]); err != nil { // one that began earlier ends now
 		t.Fatal(err)
 	}
 	l.Close()
@@ -198,5 +198,25 @@ func TestASlowErasureHoldsUpNoRecords(t *testing.T) {
 	l.Close()
 	if got, _ := readIDs(t, o.Dir); !slices.Equal(got, slices.Repeat([]string{"c"}, 5)) {
 		t.Errorf("%q are left, want the five of the other tenant", got)
+	}
+}
+
+func TestErasuresThatWaitShareOnePass(t *testing.T) {
+	o := testOptions(t)
+	o.Flush = time.Hour // Close writes and erases
+	l := mustOpen(t, o)
+	for _, id := range []string{"a", "b", "c"} {
+		d := some(id)
+		d.CustomerID = id
+		l.Append("acme", NDJSON, AppendDecision(nil, d))
+	}
+	l.Erase(erasureOf("a", 5))
+	l.Erase(erasureOf("c", 6))
+	if passes, err := readRemovals("acme", l.files.erasing, o.now); len(passes) != 1 {
+		t.Errorf("got %d passes, %v; want one", len(passes), err)
+	}
+	l.Close()
+	if got, _ := readIDs(t, o.Dir); !slices.Equal(got, []string{"b"}) {
+		t.Errorf("%q are left, want b", got)
 	}
 }

@@ -233,6 +233,14 @@ func (f *files) finish(key stream, g *growing) {
 	})
 }
 
+func (f *files) finishTenant(tenant string) {
+	for _, format := range []Format{NDJSON, Parquet} {
+		if g := f.growing[stream{tenant, format}]; g != nil {
+			f.finish(stream{tenant, format}, g)
+		}
+	}
+}
+
 // completeOne makes a complete file of one that grew.
 func (f *files) completeOne(path string) error {
 	done := strings.TrimSuffix(path, endOpen)
@@ -292,11 +300,7 @@ func (f *files) dropNow(d dropping) {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		return
 	}
-	for _, format := range []Format{NDJSON, Parquet} {
-		if g := f.growing[stream{d.tenant, format}]; g != nil {
-			f.finish(stream{d.tenant, format}, g)
-		}
-	}
+	f.finishTenant(d.tenant)
 	f.later(func() { f.remove(dir, d.before) })
 }
 

@@ -137,7 +137,7 @@ type parquetWriter struct {
 // newParquetWriter keeps no smallest and largest features: they would stay in memory until Close.
 func newParquetWriter(out io.Writer) *parquetWriter {
 	return &parquetWriter{GenericWriter: parquet.NewGenericWriter[parquetRow](out, parquet.Compression(&parquet.Zstd), parquet.MaxRowsPerRowGroup(groupRows),
-		parquet.SkipPageBounds("features"), parquet.SkipPageBounds("candidates", "list", "element", "features"))}
+		parquet.DataPageStatistics(false), parquet.SkipPageBounds("features"), parquet.SkipPageBounds("candidates", "list", "element", "features"))}
 }
 
 func (w *parquetWriter) add(r *Record) error {

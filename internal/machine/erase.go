@@ -31,7 +31,7 @@ func applyEraseCustomer(m *Machine, ctx *entryContext, tenant string, c command.
 			m.serving[o.Sequence].Actor.Send(&actors.ForgetVisitors{Index: ctx.index, Visitor: c.CustomerID, Pending: ctx.pending})
 		}
 	}
-	m.eraseLocal(m.noteErasure(ctx, erasure.Customer, tenant, c.CustomerID))
+	m.eraseLocal(c.CustomerID, m.noteErasure(ctx, erasure.Customer, tenant, c.CustomerID))
 	return Nothing{}, nil
 }
 
@@ -44,12 +44,13 @@ func (m *Machine) noteErasure(ctx *entryContext, kind erasure.Kind, tenant, id s
 	return e
 }
 
-// eraseLocal carries out erasures, from the log or a snapshot, in what only this node has.
-func (m *Machine) eraseLocal(all ...erasure.Erasure) {
+// eraseLocal carries out erasures, from the log or a snapshot, in what only this node has. customer is the id
+// of the only one, if that is known.
+func (m *Machine) eraseLocal(customer string, all ...erasure.Erasure) {
 	if m.local.Decisions == nil {
 		return
 	}
 	if erased := m.local.Decisions.Erase(all...); erased != nil && m.local.Pending != nil {
-		m.local.Pending.EraseFunc(erased)
+		m.local.Pending.EraseFunc(customer, erased)
 	}
 }

@@ -109,7 +109,7 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 	}
 	m.replaceState(next)
 	m.Unjoined.Store(m.History.Applied())
-	m.eraseLocal(m.Erasures.After(applied)...)
+	m.eraseLocal("", m.Erasures.After(applied)...)
 	models, err := state.ReadSection(src, state.SectionModels)
 	if err != nil {
 		return err

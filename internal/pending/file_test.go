@@ -74,11 +74,11 @@ func TestErasedCustomersAreForgotten(t *testing.T) {
 	d := all[17]
 	d.ID, d.CustomerID = "another", "nobody-else"
 	s.Remember(d)
-	s.EraseFunc(func(tenant, customer string, _ decision.Time) bool { return tenant == "t2" && customer == d.CustomerID })
+	s.EraseFunc(d.CustomerID, func(tenant, customer string, _ decision.Time) bool { return tenant == "t2" && customer == d.CustomerID })
 	if _, ok := seek(s, 1, "t1", d.ID, ""); !ok {
 		t.Error("another tenant's customer was erased")
 	}
-	s.EraseFunc(func(tenant, customer string, _ decision.Time) bool { return tenant == "t1" && customer == d.CustomerID })
+	s.EraseFunc(d.CustomerID, func(tenant, customer string, _ decision.Time) bool { return tenant == "t1" && customer == d.CustomerID })
 	if m, ok := seek(s, 1, "t1", d.ID, ""); ok {
 		t.Errorf("the customer's decision is still there: %+v", m)
 	}

@@ -1,10 +1,12 @@
 package pending
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/wire"
 )
 
 // Match is what an outcome takes from its decision: the decision with one of its offers.
@@ -124,14 +126,18 @@ func (s *Store) mark(tenant uint32, tenantID, id string, f func(v view, flags *b
 }
 
 // EraseFunc forgets the decisions that erased names: nothing of the customer stays in memory, and
-// no silence is reported. It looks at every decision, some tenths of a second in all.
-func (s *Store) EraseFunc(erased func(tenantID, customerID string, at decision.Time) bool) {
+// no silence is reported. To look at every decision takes some tenths of a second. If all of them are of
+// one customer, only that one is searched for, which is much faster.
+func (s *Store) EraseFunc(only string, erased func(tenantID, customerID string, at decision.Time) bool) {
+	stored := wire.AppendString(nil, only)
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.mu.Lock()
 		for _, q := range sh.queues {
 			for _, c := range q.chunks {
-				sh.erase(c, erased)
+				if only == "" || bytes.Contains(c.data, stored) {
+					sh.erase(c, erased)
+				}
 			}
 		}
 		sh.mu.Unlock()

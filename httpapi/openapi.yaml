@@ -1965,7 +1965,7 @@ paths:
         - {$ref: "#/components/parameters/MinIndex"}
       responses:
         "200":
-          description: "a part of the list; total is null where counting would need a scan"
+          description: "a part of the list, with fewer than `limit` if they take over 2 MiB or the filter matches few: go on while `hasMore`; total is null where counting would need a scan"
           headers:
             X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
             X-Stale: {$ref: "#/components/headers/Stale"}

@@ -315,3 +315,14 @@ func (o *Outcome) Lost() bool {
 	_, ok := ParseDecisionID(o.DecisionID)
 	return ok
 }
+
+// Size is about the bytes that the outcome takes as text. Escapes in JSON can make them six times as many.
+func (o *Outcome) Size() int {
+	n := 200
+	for _, row := range [...]Row{o.Attributes, o.Context, o.OfferAttributes} {
+		for i := range row {
+			n += len(row[i].Name) + len(row[i].Text) + 16
+		}
+	}
+	return n
+}

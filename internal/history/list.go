@@ -39,9 +39,10 @@ type Page struct {
 
 // What one call of List does at most.
 const (
-	maxExamined = 20_000 // rows read in order, 0.3 µs each
-	maxLookups  = 2_000  // rows looked up by id, about 10 µs each
-	maxCounted  = 10_000 // keys counted for a total
+	maxExamined  = 20_000  // rows read in order, 0.3 µs each
+	maxLookups   = 2_000   // rows looked up by id, about 10 µs each
+	maxCounted   = 10_000  // keys counted for a total
+	maxPageBytes = 2 << 20 // and the row that reaches them
 )
 
 // lookUp reads one row into memory of its own.
@@ -149,6 +150,7 @@ type lister struct {
 	start, end decision.InteractionID
 	hidden     hidden
 	page       Page
+	bytes      int // of its rows
 }
 
 // upper is where a page that continues before an id ends.
@@ -162,14 +164,14 @@ func (l *lister) upper(before decision.InteractionID) decision.InteractionID {
 // take puts a row on the page if it matches.
 func (l *lister) take(o *decision.Outcome) {
 	if l.filter.matches(o) {
-		l.page.Rows = append(l.page.Rows, *o)
+		l.page.Rows, l.bytes = append(l.page.Rows, *o), l.bytes+o.Size()
 	}
 }
 
 // goOn reports whether another row may be examined when some were; if not, the
 // page says where to go on.
 func (l *lister) goOn(examined, most int, last decision.InteractionID) bool {
-	if len(l.page.Rows) < l.limit && examined < most {
+	if len(l.page.Rows) < l.limit && l.bytes < maxPageBytes && examined < most {
 		return true
 	}
 	l.page.More, l.page.Next = true, last

@@ -79,6 +79,9 @@ func put(ctx context.Context, store objectstore.Store, name string, content []by
 // memory until they are written.
 const groupRows = 50_000
 
+// groupBytes ends a group sooner. No read takes rows of two groups, so this bounds its memory too.
+const groupBytes = 16 << 20
+
 // newWriter writes rows in the form that all files have. The filters let a reader who looks
 // for one customer skip most files.
 func newWriter[T any](w io.Writer, filters ...string) *parquet.GenericWriter[T] {
@@ -86,7 +89,10 @@ func newWriter[T any](w io.Writer, filters ...string) *parquet.GenericWriter[T] 
 	for i, name := range filters {
 		columns[i] = parquet.SplitBlockFilter(10, name)
 	}
-	return parquet.NewGenericWriter[T](w, parquet.Compression(&parquet.Zstd), parquet.MaxRowsPerRowGroup(groupRows), parquet.BloomFilters(columns...))
+	return parquet.NewGenericWriter[T](w, parquet.Compression(&parquet.Zstd), parquet.MaxRowsPerRowGroup(groupRows), parquet.BloomFilters(columns...),
+		// The least and the greatest JSON of each page would stay in memory until Close.
+		parquet.DataPageStatistics(false), parquet.SkipPageBounds("attributes"), parquet.SkipPageBounds("context"), parquet.SkipPageBounds("offerAttributes"),
+		parquet.SkipPageBounds("features"), parquet.SkipPageBounds("candidates", "list", "element", "features"))
 }
 
 // open opens a file for reading: all of it at once, or only what is asked for. closeFile ends that.
@@ -144,9 +150,13 @@ func read[T any](ctx context.Context, store objectstore.Store, file *File, f fun
 	rows := parquet.NewGenericReader[T](opened)
 	defer rows.Close()
 	batch := make([]T, 1000)
-	for {
+	for groups, left := opened.RowGroups(), int64(0); ; {
+		if left <= 0 && len(groups) > 0 {
+			left, groups = groups[0].NumRows(), groups[1:]
+		}
 		clear(batch)
-		n, err := rows.Read(batch)
+		n, err := rows.Read(batch[:min(max(left, 1), int64(len(batch)))])
+		left -= int64(n)
 		if err := f(batch[:n]); err != nil {
 			return err
 		}

@@ -1,7 +1,6 @@
 package lakefile
 
 import (
-	"bytes"
 	"context"
 	"errors"
 
@@ -137,29 +136,29 @@ func (r *Removal) mayConcern(ctx context.Context, store objectstore.Store, f *Fi
 }
 
 // rewrite replaces a file by one without some rows; one without any rows goes.
-func rewrite[T any](ctx context.Context, store objectstore.Store, f *File, gone func(*T) bool, filters ...string) (removed int, err error) {
-	var out bytes.Buffer
-	w := newWriter[T](&out, filters...)
+func rewrite[T sized](ctx context.Context, store objectstore.Store, f *File, gone func(*T) bool, filters ...string) (removed int, err error) {
+	var out output[T]
+	out.to = newWriter[T](&out.Buffer, filters...)
 	left := 0
 	if err := read(ctx, store, f, func(rows []T) error {
-		kept := rows[:0]
 		for i := range rows {
 			if gone(&rows[i]) {
 				removed++
-			} else {
-				kept = append(kept, rows[i])
+				continue
+			}
+			left++
+			if err := out.add(rows[i]); err != nil {
+				return err
 			}
 		}
-		left += len(kept)
-		_, err := w.Write(kept)
-		return err
+		return out.flush()
 	}); err != nil || removed == 0 {
 		return 0, err
 	}
 	if left == 0 {
 		return removed, store.Delete(ctx, f.Name)
 	}
-	if err := w.Close(); err != nil {
+	if err := out.close(); err != nil {
 		return 0, err
 	}
 	return removed, put(ctx, store, f.Name, out.Bytes())

@@ -53,7 +53,7 @@ func Measure(ctx context.Context, history History, tenant string, after, upTo ui
 		}
 		last = o.ID.Index
 		r.Rows++
-		size += sizeOf(o)
+		size += o.Size()
 		days[dayOf(o)] = true
 		return nil
 	})
@@ -68,17 +68,6 @@ func Measure(ctx context.Context, history History, tenant string, after, upTo ui
 }
 
 func dayOf(o *decision.Outcome) decision.Date { return decision.DateOf(decision.Time(o.At)) }
-
-// sizeOf is about what a row takes in memory.
-func sizeOf(o *decision.Outcome) int {
-	n := 200
-	for _, row := range [...]decision.Row{o.Attributes, o.Context, o.OfferAttributes} {
-		for i := range row {
-			n += len(row[i].Name) + len(row[i].Text) + 16
-		}
-	}
-	return n
-}
 
 // daysAtATime is how many files are made in one pass over the history: each takes memory.
 const daysAtATime = 4
@@ -105,14 +94,30 @@ func (r *Range) Write(ctx context.Context, store objectstore.Store, history Hist
 }
 
 // output is a file that is being made, in memory.
-type output[T any] struct {
+type output[T sized] struct {
 	bytes.Buffer
 	to   *parquet.GenericWriter[T]
 	rows []T // to be written together, which is faster
+	// The bytes of these, and of the group of rows that they belong to.
+	waiting, grouped int
+}
+
+// sized is a row of a table. size is about its bytes.
+type sized interface{ size() int }
+
+func (i Interaction) size() int { return len(i.Attributes) + len(i.Context) + len(i.OfferAttributes) }
+
+func (d Decision) size() int {
+	n := len(d.Features)
+	for i := range d.Candidates {
+		c := &d.Candidates[i]
+		n += 128 + len(c.OfferID) + len(c.CategoryID) + len(c.Features)
+	}
+	return n
 }
 
 func (o *output[T]) add(row T) error {
-	if o.rows = append(o.rows, row); len(o.rows) < 500 {
+	if o.rows, o.waiting = append(o.rows, row), o.waiting+row.size(); len(o.rows) < 500 && o.waiting < 1<<20 {
 		return nil
 	}
 	return o.flush()
@@ -121,8 +126,12 @@ func (o *output[T]) add(row T) error {
 func (o *output[T]) flush() error {
 	_, err := o.to.Write(o.rows)
 	clear(o.rows)
-	o.rows = o.rows[:0]
-	return err
+	o.rows, o.waiting, o.grouped = o.rows[:0], 0, o.grouped+o.waiting
+	if err != nil || o.grouped < groupBytes {
+		return err
+	}
+	o.grouped = 0
+	return o.to.Flush()
 }
 
 func (o *output[T]) close() error { return errors.Join(o.flush(), o.to.Close()) }

@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"strings"
 	"testing"
 	"unsafe"
 
@@ -285,5 +286,37 @@ func TestDecisionsWithoutChannelAndCategory(t *testing.T) {
 	err = read(t.Context(), store, &File{Object: objectstore.Object{Name: "old"}}, func(rows []Decision) error { got = append(got, rows...); return nil })
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
+	}
+}
+
+func TestLargeRowsAreWrittenAndReadInSmallParts(t *testing.T) {
+	store, err := objectstore.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	large := decision.Row{{Name: "a", Kind: decision.Text, Text: strings.Repeat("x", 1<<20)}}
+	history := func(ctx context.Context, after, upTo uint64, f func(*decision.Outcome) error) error {
+		return generated(40)(ctx, after, upTo, func(o *decision.Outcome) error { o.Attributes = large; return f(o) })
+	}
+	r, err := Measure(t.Context(), history, "t", 0, 40, DefaultLimits())
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := r.Write(t.Context(), store, history, nil)
+	if err != nil || files[0].Size > 1<<20 {
+		t.Fatalf("got %+v, %v; want a small file", files, err)
+	}
+	all, most := 0, 0
+	err = read(t.Context(), store, &files[0], func(rows []Interaction) error { all, most = all+len(rows), max(most, len(rows)); return nil })
+	if err != nil || all != 40 || most > 16 {
+		t.Errorf("got %d rows, up to %d at a time, %v; want 40 and 16", all, most, err)
+	}
+	file, _, err := open(t.Context(), store, &files[0], true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// With an index that has no bounds, a reader would skip pages that match its filter.
+	if c, _ := file.Schema().Lookup("attributes"); file.Metadata().RowGroups[0].Columns[c.ColumnIndex].ColumnIndexLength != 0 {
+		t.Error("the attributes have a column index")
 	}
 }

@@ -111,6 +111,9 @@ func Open(c *Config) (objectstore.Store, error) {
 
 // New returns what writes a node's part of the lake.
 func New(on *core.Core, config Config, store objectstore.Store, decisions *decisionlog.Log, maxDrop float64) *Lakes {
+	if on.Memory.Limit > 0 { // a file is made in memory, and its rows may not compress
+		config.Limits.Bytes = min(config.Limits.Bytes, int(on.Memory.Limit/16)+1)
+	}
 	return &Lakes{Core: on, config: config, store: store, decisions: decisions, maxDrop: maxDrop}
 }
 

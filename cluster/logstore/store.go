@@ -80,6 +80,9 @@ func Open(dir string, readOnly bool) (s *Store, err error) {
 			return nil, fmt.Errorf("make the log %s: %w", path, err)
 		}
 	}
+	if err := checkLength(path); err != nil {
+		return nil, err
+	}
 	bolt, err := openBolt(path, readOnly)
 	if err != nil {
 		return nil, decision.Errorf(decision.KindInternal, "log %s cannot be opened: %v; another process may hold it, or it is damaged: then rebuild this node from its peers", path, err)
@@ -91,6 +94,20 @@ func Open(dir string, readOnly bool) (s *Store, err error) {
 		OnFail:    func(error) {},
 		OnWrite:   func(time.Duration) {},
 	}, nil
+}
+
+// checkLength refuses a file that is cut off: to read beyond its end would end the process. Other errors are left to openBolt.
+func checkLength(path string) (short error) {
+	if db, err := bbolt.Open(path, 0, &bbolt.Options{Timeout: boltTimeout, ReadOnly: true}); err == nil {
+		defer db.Close()
+		short = db.View(func(tx *bbolt.Tx) error {
+			if info, err := os.Stat(path); err == nil && info.Size() < tx.Size() {
+				return damagedLog(path, "the file is cut off at %d of %d bytes", info.Size(), tx.Size())
+			}
+			return nil
+		})
+	}
+	return short
 }
 
 func openBolt(path string, readOnly bool) (*raftboltdb.BoltStore, error) {

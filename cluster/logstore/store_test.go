@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io/fs"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -92,6 +93,17 @@ func TestCompactionGoesInSteps(t *testing.T) {
 	must(t, logs.DeleteRange(1, kept+5))
 	if first, err := logs.FirstIndex(); err != nil || first != kept || logs.deletes.Load() != 3 {
 		t.Errorf("got a log from %d, %v, after %d transactions, want from %d after 3", first, err, logs.deletes.Load(), kept)
+	}
+}
+
+func TestAFileThatIsCutOffIsRefused(t *testing.T) {
+	dir := t.TempDir()
+	s, err := Open(dir, false)
+	must(t, err)
+	must(t, s.Close())
+	must(t, os.Truncate(s.Path, 3*int64(os.Getpagesize())))
+	if _, err := Open(dir, false); !errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v, want that the log is damaged", err)
 	}
 }
 

@@ -130,6 +130,8 @@ type backup struct {
 // list returns the backups of a cluster, the oldest first, and how many others the store has.
 // Older builds wrote no id, so nobody knows whose those are. Those that are ahead count as the oldest.
 func (b *backups) list(ctx context.Context, cluster string) (own []backup, foreign int64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, backupInterval) // a bucket may take connections and never answer
+	defer cancel()
 	objects, err := b.store.List(ctx, backupPrefix)
 	var ahead []backup
 	for _, o := range objects {
@@ -139,6 +141,7 @@ func (b *backups) list(ctx context.Context, cluster string) (own []backup, forei
 		case err != nil || !isBackup:
 		case owner != cluster:
 			foreign++
+		case o.Size == 0: // so a new one is due
 		case time.Until(made) > backupInterval: // the clocks of two leaders may differ by less
 			ahead = append(ahead, backup{o, made, true})
 		default:

@@ -147,7 +147,8 @@ def _fold(
         return bias
     else:
         raise NotPortable(
-            f"{kind} of {', '.join(fields)}: only SimpleImputer, StandardScaler, MinMaxScaler and OneHotEncoder can be carried over; {ELSEWHERE}"
+            f"{kind} of {', '.join(fields)}: only SimpleImputer, StandardScaler, MinMaxScaler without clip, and OneHotEncoder "
+            f"can be carried over; {ELSEWHERE}"
         )
     if imputer is not None:
         means.update({field: float(value) for field, value in zip(fields, imputer.statistics_)})

@@ -55,6 +55,8 @@ func logical(t parquet.Type, l format.LogicalTypeValue) conversion {
 		case *format.NanoSeconds:
 			return timeOf(1)
 		}
+	case *format.NullType: // pandas writes a column without any value so
+		return physical(t)
 	case *format.UUIDType:
 		return uuid
 	case *format.DecimalType:

@@ -166,10 +166,10 @@ type PromotionHold struct {
 
 // DaysWarning names the days that put a verdict in doubt.
 type DaysWarning struct {
-	Reason string `json:"reason"` // DaysBehind, DaysFell, DaysMissing or DaysFaded
+	Reason string `json:"reason"` // DaysBehind, DaysFell, DaysMissing, DaysFaded or DaysValue
 	From   Date   `json:"from"`
 	To     Date   `json:"to"` // included
-	// One of them is the champion. The leader has the higher rate over the whole experiment.
+	// One of them is the champion. The leader has the higher rate over the whole experiment; with DaysValue it earns more.
 	Leader DaysOfVariant `json:"leader"`
 	Rival  DaysOfVariant `json:"rival"`
 }
@@ -179,6 +179,10 @@ func (w *DaysWarning) String() string {
 	if w.Reason == DaysMissing {
 		return fmt.Sprintf("from %s to %s %s lacks answers: it has %d, and %s has %d. The other days show no winner. Check that the answers of both arrive, and none from outside the experiment. If the warning stays, start a new experiment",
 			w.From, w.To, w.Rival.Variant, w.Rival.Samples, w.Leader.Variant, w.Leader.Samples)
+	}
+	if w.Reason == DaysValue {
+		return fmt.Sprintf("from %s to %s a sample of %s earned %.4g, and one of %s %.4g; on the other days %.4g and %.4g. Check that the values of both arrive. If the warning stays, start a new experiment",
+			w.From, w.To, w.Leader.Variant, w.Leader.Mean, w.Rival.Variant, w.Rival.Mean, w.Leader.OtherMean, w.Rival.OtherMean)
 	}
 	if w.Reason == DaysFaded {
 		return fmt.Sprintf("the lead of %s over %s has faded: %.4f against %.4f from %s to %s, and %.4f against %.4f before. These last days show no winner",
@@ -197,6 +201,7 @@ const (
 	DaysFell    = "rival_fell"    // the rival's rate alone fell on these days, and the other days show no winner
 	DaysMissing = "rival_missing" // the rival lacks answers on these days, and the other days show no winner; only in experiments
 	DaysFaded   = "lead_faded"    // the lead is clearly smaller on the last days, and these show no winner; only in experiments
+	DaysValue   = "value_changed" // DaysBehind or DaysFell, of what a sample earns; only in experiments
 )
 
 // DaysOfVariant is what a variant had on the days of a warning.
@@ -205,6 +210,9 @@ type DaysOfVariant struct {
 	Samples   uint64  `json:"samples"`
 	Rate      float64 `json:"rate"`
 	OtherRate float64 `json:"otherRate"` // on the other days
+	// What a sample earned on these days and on the others; only with DaysValue.
+	Mean      float64 `json:"mean,omitempty"`
+	OtherMean float64 `json:"otherMean,omitempty"`
 }
 
 // LateAnswers came after the reward windows of their decisions. They are not among the samples.

@@ -5116,7 +5116,7 @@ components:
         variant_number: {type: integer, format: int64, minimum: 1, description: "absent: the contexts have different winners"}
         prob_best: {type: number, format: double, minimum: 0, maximum: 1, description: "the chance that a visitor's winner is the best variant, over the contexts as they were seen"}
         warning: {type: boolean, description: "it is not shown to be best; reason says why"}
-        reason: {type: string, enum: [days, late_rewards, visits, chance, confounded, delays, early_rewards, unknown_context, provisional], description: "of the warning, the first that applies. days: see days_warning. late_rewards: the results have late_rewards.warning. visits: see visits_warning. chance: prob_best is 0.999 or less, or the winner of a mab has no conversion. confounded: see confounding_factor. delays: see slower_variant_number. early_rewards: the results have early_rewards.warning. unknown_context: the results have unknown_context_factors. provisional: most exposures are younger than the conversion window, and the older ones do not show the winner's lead"}
+        reason: {type: string, enum: [days, late_rewards, visits, chance, confounded, delays, early_rewards, unknown_context, provisional], description: "of the warning, the first that applies. days: see days_warning. late_rewards: the results have late_rewards.warning, or as many in reading.after_window. visits: see visits_warning. chance: prob_best is 0.999 or less, or the winner of a mab has no conversion. confounded: see confounding_factor. delays: see slower_variant_number. early_rewards: the results have early_rewards.warning. unknown_context: the results have unknown_context_factors. provisional: most exposures are younger than the conversion window, and the older ones do not show the winner's lead"}
         confounding_factor: {type: string, description: "with the reason confounded: a context factor by which the winner of a mab had the better visitors. Within its levels the winner's lead is not shown"}
         slower_variant_number: {type: integer, format: int64, minimum: 1, description: "with the reason delays: a variant whose rewards clearly take longer than the winner's. The exposures that have had enough time do not show that it is worse"}
         days_warning: {$ref: "#/components/schemas/V2DaysWarning"}
@@ -7322,7 +7322,7 @@ components:
       description: "days that put the comparison with the champion in doubt; absent if there are none. anytime is then not conclusive, and autoPromote does not promote the variant. The leader has the higher rate over the whole experiment; it or its rival is the champion"
       required: [reason, from, to, leader, rival]
       properties:
-        reason: {type: string, enum: [leader_behind, rival_fell, rival_missing, lead_faded], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its acceptances got lost, and the other days show no winner. rival_missing: the rival has clearly less than its share of the answers on these days, and the other days show no winner. lead_faded: the lead is clearly smaller on the last days, and these show no winner"}
+        reason: {type: string, enum: [leader_behind, rival_fell, rival_missing, lead_faded, value_changed], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its acceptances got lost, and the other days show no winner. rival_missing: the rival has clearly less than its share of the answers on these days, and the other days show no winner. lead_faded: the lead is clearly smaller on the last days, and these show no winner. value_changed: as the first two, but of what a sample earns; the leader is the one that earns more, and only value.anytime is withheld"}
         from: {type: string, format: date}
         to: {type: string, format: date, description: included}
         leader: {$ref: "#/components/schemas/DaysOfVariant"}
@@ -7336,6 +7336,8 @@ components:
         samples: {type: integer, format: int64}
         rate: {type: number, format: double}
         otherRate: {type: number, format: double, description: on the other days}
+        mean: {type: number, format: double, description: "with value_changed, what a sample earned; absent if 0"}
+        otherMean: {type: number, format: double, description: the same on the other days}
     LateAnswers:
       type: object
       description: "answers that came after the reward windows of their decisions, and are not among the samples; absent unless some variant has one"

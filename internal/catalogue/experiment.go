@@ -497,14 +497,22 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 			if labels {
 				tally.Add(hash, o.Class == decision.Positive, int64(decided), int64(window), int64(now))
 			}
+			value := 0.0
 			if earns {
+				value = o.ConversionValue
 				tally.AddValue(hash, o.ConversionValue, int64(decided), int64(window), int64(now))
 			} else if money {
 				tally.AddUncounted(hash, o.ConversionValue, int64(decided), int64(window), int64(now))
 			}
+			if c.settings.Level >= levelValueDays {
+				tally.AddToDay(decision.DateOf(decided), labels, o.Class == decision.Positive, value)
+			}
 		}
 	}
 }
+
+// levelValueDays is the level of the log from which experiments have their values by day.
+const levelValueDays = 21
 
 // levelClock is the level of the log from which a start in the future does not stop the counting.
 const levelClock = 16

@@ -43,6 +43,7 @@ type experimentDocument struct {
 	ClientIDs  bool          `json:"clientIds,omitempty"`
 
 	Uncounted []byte `json:"uncounted,omitempty"` // of the tallies, if one has values that do not count
+	Days      []byte `json:"days,omitempty"`      // of the tallies, if one has any
 
 	RecountedAt decision.Time `json:"recountedAt,omitempty"`
 
@@ -79,8 +80,8 @@ func (x *experimentRecord) capture() capturedExperiment {
 		TenantID: x.tenantID, Experiment: x.Experiment, Sequence: x.sequence, Revision: x.revision, Crowned: x.crowned, Shared: x.shared,
 		Keys: x.keys, Earlier: x.earlier, Unkept: x.overflow, From: x.from, ClientIDs: x.clientIDs,
 	}
-	var tallies, values, late, imports, uncounted []byte
-	valued, anyLate, imported, anyUncounted := false, false, false, false
+	var tallies, values, late, imports, uncounted, days []byte
+	valued, anyLate, imported, anyUncounted, anyDays := false, false, false, false, false
 	for _, t := range x.tallies {
 		d.Variants, tallies, d.Open = append(d.Variants, t.variant), t.Append(tallies), t.AppendOpen(d.Open)
 		var has bool
@@ -91,6 +92,11 @@ func (x *experimentRecord) capture() capturedExperiment {
 		imports, imported = t.AppendImports(imports) // all have the same
 		uncounted, has = t.AppendUncounted(uncounted)
 		anyUncounted = anyUncounted || has
+		days, has = t.AppendDays(days)
+		anyDays = anyDays || has
+	}
+	if anyDays {
+		d.Days = days
 	}
 	if imported {
 		d.Imports = imports
@@ -187,7 +193,7 @@ func (c *Catalogue) restoreExperiment(r *wire.Reader) error {
 		tallies = append(tallies, tally{variant: variant, Tally: experiment.ReadTally(r)})
 	}
 	if err := cmp.Or(readEach(tallies, d.Open, tally.ReadOpen), readEach(tallies, d.Values, tally.ReadValues), readEach(tallies, d.Late, tally.ReadLate),
-		readEach(tallies, d.Imports, tally.ReadImports), readEach(tallies, d.Uncounted, tally.ReadUncounted)); err != nil {
+		readEach(tallies, d.Imports, tally.ReadImports), readEach(tallies, d.Uncounted, tally.ReadUncounted), readEach(tallies, d.Days, tally.ReadDays)); err != nil {
 		return fmt.Errorf("experiment %q: %w", d.Experiment.ID, err)
 	}
 	keeps, customers := experiment.ReadKeeps(r), experiment.ReadCustomers(r)

@@ -72,6 +72,9 @@ func (t *Tally) merge(other *Tally) {
 	}
 	t.late.added.merge(&other.late.added)
 	t.late.turned.merge(&other.late.turned)
+	for _, d := range other.days {
+		t.addDay(d)
+	}
 	for _, part := range other.imports {
 		t.merge(part.Tally)
 	}

@@ -34,6 +34,7 @@ type Count struct {
 	dispersion, positiveDispersion float64
 	wholeEffect, wholeDispersion   float64 // with the excess
 	regulars                       *means  // nil without excess
+	days                           []valueDay
 	earned                         earnings
 	late                           *lateCount       // nil unless a variant has a late answer
 	uncounted                      *uncountedValues // nil unless a variant has one

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -204,7 +205,7 @@ func TestTallyRoundTrip(t *testing.T) {
 			t.Errorf("%d outcomes are written in another way when they were read", n)
 		}
 		for _, at := range []int64{0, window, 2 * window, 1 << 40} {
-			if tally.Count(at) != again.Count(at) {
+			if !reflect.DeepEqual(tally.Count(at), again.Count(at)) {
 				t.Errorf("%d outcomes at %d: %+v, read again %+v", n, at, tally.Count(at), again.Count(at))
 			}
 		}

@@ -25,6 +25,7 @@ type Tally struct {
 	counted groups
 	open    []openOutcomes // those that wait, by time
 	late    lateOutcomes
+	days    []valueDay // newest first
 	imports []imported // oldest first; they are in none of the above
 	// The binary forms of counted and late, nil when it was changed since.
 	encoded, encodedValues, encodedLate []byte
@@ -163,7 +164,7 @@ func Counts(now int64, tallies ...*Tally) []Count {
 	}
 	counts := countsOf(all)
 	for i := range counts {
-		counts[i].Open = open[i]
+		counts[i].Open, counts[i].days = open[i], whole[i].copyOfDays()
 	}
 	late := lateOf(whole)
 	countLate(counts, all, late)

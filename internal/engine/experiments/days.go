@@ -13,14 +13,15 @@ import (
 // checkDays withholds the verdicts that an experiment's days put in doubt. It leaves out the days that
 // may have answers to an earlier split. It also leaves out those that lack silence: it is dated at
 // the end of its reward window, so the first window has mostly yeses.
-func (s *Experiments) checkDays(tenant string, x *catalogue.Experiment, r *experiment.Results) {
+func (s *Experiments) checkDays(tenant string, x *catalogue.Experiment, r *experiment.Results, at decision.Time) {
 	days := s.ResultsByDay(tenant, x.ID)
-	_, window := s.windows(tenant, x)
+	longest, window := s.windows(tenant, x)
 	if window > 0 || r.CountedSince != 0 {
 		incomplete := decision.DateOf(max(x.StartedAt, decision.Time(r.CountedSince)) + window)
 		days = slices.DeleteFunc(days, func(d offers.TrialDay) bool { return d.Date <= incomplete })
 	}
 	r.CheckDays(days)
+	r.CheckValueDays(decision.DateOf(cmp.Or(x.EndedAt, at) - longest))
 }
 
 // checkEarly withholds the verdicts that slow yeses could change. Where silence is recorded, all samples have waited for them.

@@ -136,7 +136,7 @@ func (s *Experiments) Results(tenant, id string, at decision.Time) (Results, err
 	}
 	in := s.promotionInput(tenant, x, &r, at)
 	winner := x.Promote(&r, in)
-	s.checkDays(tenant, x, &r)
+	s.checkDays(tenant, x, &r, at)
 	s.checkEarly(tenant, x, &r, at)
 	s.checkResets(tenant, x, &r)
 	x.Explain(&r, winner, in)

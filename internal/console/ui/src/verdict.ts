@@ -91,6 +91,12 @@ function inDoubt(w: any, byDay: any[], name: (variant: string) => string): { ans
       text: `${leader} had ${plural(w.leader.samples, "answer")} then, and ${rival} ${num(w.rival.samples)}. The other days show no winner. Check that the answers of both arrive, and none from outside the test.`,
     };
   }
+  if (w.reason === "value_changed") {
+    return {
+      answer: `Not decided: what the variants earn was different ${when}`,
+      text: `Then an answer earned ${amount(w.leader.mean ?? 0)} with ${leader}, and ${amount(w.rival.mean ?? 0)} with ${rival}. On the other days it was ${amount(w.leader.otherMean ?? 0)} and ${amount(w.rival.otherMean ?? 0)}. Check that the values of both arrive.`,
+    };
+  }
   if (w.reason === "lead_faded") {
     return {
       answer: `Not decided: the lead of ${leader} has faded`,

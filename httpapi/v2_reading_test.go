@@ -46,6 +46,10 @@ func TestAWarehouseSaysWhatDidNotCount(t *testing.T) {
 	has("results", a.must(200, get, "/api/v2/optimizations/"+o.ID+"/results", a.viewer, "").body, append(reading, `"early_rewards":{"count":30,"warning":true}`)...)
 	has("test", a.must(200, post, test, a.admin, "").body, reading...)
 
+	write("r.csv", "anonymous_id,timestamp", noon.Add(30*time.Hour).Format(time.RFC3339))
+	a.must(200, post, train, a.editor, "")
+	has("late", a.must(200, get, "/api/v2/optimizations/"+o.ID+"/results", a.viewer, "").body, `"after_window":30`, `"reason":"late_rewards"`)
+
 	write("r.csv", "anonymous_id,timestamp", noon.Format(time.DateOnly))
 	has("dates, test", a.must(200, post, test, a.admin, "").body, `"ok":true`, "a date without a time")
 	has("dates, train", a.must(409, post, train, a.editor, "").body, "a date without a time")

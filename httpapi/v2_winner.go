@@ -17,7 +17,7 @@ func answerOfWinner(r *optimizations.Results) *api.Winner {
 	switch {
 	case r.Doubt != nil:
 		w.Reason, w.Days = api.WinnerDays, answerOfDoubt(r.Doubt)
-	case r.Late.Many():
+	case r.Late.Many() || r.Reading.ManyLate():
 		w.Reason = api.WinnerLate
 	case r.Visits != nil && r.Confounder == "": // other kinds of visitors may also return at another rate
 		w.Reason, w.Visits = api.WinnerVisits, &api.WinnerVisitsWarning{Leader: answerPerVisitor(r.Visits.Leader), Rival: answerPerVisitor(r.Visits.Rival)}

@@ -20,3 +20,8 @@ type Reading struct {
 
 // AtMidnight reports whether a time is the start of a day in UTC, as a date without a time is.
 func AtMidnight(at int64) bool { return at%dayMillis == 0 }
+
+// ManyLate is Late.Many of the rewards after the window. r may be nil.
+func (r *Reading) ManyLate() bool {
+	return r != nil && Late{Treated: r.AfterWindow, credited: r.Credited}.Many()
+}

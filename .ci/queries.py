@@ -25,8 +25,9 @@ OFFERS = {
     "twice": (8, ["accept", "accept"], ["dismiss"]),
     "never": (0, [], []),
     "page": (5, ["impression", "accept"], ["impression", "accept second"]),
+    "held": (7, ["impression", "accept"], ["impression second", "accept second"]),
 }
-TRUTH = {offer: (DECISIONS, accepts / DECISIONS) for offer, (accepts, _, _) in OFFERS.items()}
+TRUTH = {offer: (DECISIONS, accepts / DECISIONS) for offer, (accepts, _, _) in OFFERS.items()} | {"held": (7, 1.0)}
 
 
 def call(node: Node, method: str, path: str, body: dict) -> dict:

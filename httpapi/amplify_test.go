@@ -210,27 +210,34 @@ func TestCostlyExplanationsTakeATurn(t *testing.T) {
 	}
 }
 
-func TestATenantHasOneReportInTheQueue(t *testing.T) {
+func TestCostlyRequestsOfATenantTakeTurns(t *testing.T) {
 	a := startAPI(t)
 	path := "/api/v1/algorithm-models/" + a.create(`{"key":"m","name":"m","modelType":"logistic_regression"}`) + "/predictors"
-	p, _ := a.Server.gate.Authenticate([]byte(a.admin))
-	tenant := senderOf(&p).tenant
-	working := a.reportTurns.count(tenant, 1)
-	working <- struct{}{}
-	status := make(chan int, 1)
-	go func() { status <- a.testServer.do(get, path, a.admin, "").status }()
-	waitFor(t, func() bool {
-		a.reportTurns.mu.Lock()
-		defer a.reportTurns.mu.Unlock()
-		return a.reportTurns.tenants[tenant].requests > 1 || len(status) > 0
-	})
-	if len(status) > 0 {
-		t.Error("a second report did not wait for the first")
+	waits := func(queue *turns, method, path string, want int) {
+		p, _ := a.Server.gate.Authenticate([]byte(a.admin))
+		tenant := senderOf(&p).tenant
+		working := queue.count(tenant, 1)
+		defer queue.count(tenant, -1)
+		working <- struct{}{}
+		status := make(chan int, 1)
+		go func() { status <- a.testServer.do(method, path, a.admin, "").status }()
+		waitFor(t, func() bool {
+			queue.mu.Lock()
+			defer queue.mu.Unlock()
+			return queue.tenants[tenant].requests > 1 || len(status) > 0
+		})
+		if len(status) > 0 {
+			t.Errorf("%s did not wait for its turn", path)
+		}
+		<-working
+		if got := <-status; got != want {
+			t.Errorf("in its turn: got %d, want %d", got, want)
+		}
 	}
-	<-working
-	if got := <-status; got != 200 {
-		t.Errorf("in its turn: got %d, want 200", got)
-	}
+	waits(a.reportTurns, get, path, 200)
+	waits(a.serialTurns, remove, "/api/v1/customers/c", 204)
+	waits(a.serialTurns, remove, "/api/v1/imports/i", 404)
+	waits(a.serialTurns, post, "/api/v2/warehouse/connections/c/test", 404)
 }
 
 func TestABodyThatIsCutOffIsRefused(t *testing.T) {

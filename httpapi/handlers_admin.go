@@ -26,6 +26,7 @@ func (s *Server) createKey(rq *request) error {
 	}
 	if err := rq.form(fields{
 		"family": misspelt, "optimization": misspelt, "scope": misspelt, "scopes": misspelt, "expires": misspelt, "expires_at": misspelt, "expiresIn": misspelt,
+		"Families": misspelt, "familyIds": misspelt, "Optimizations": misspelt, "ExpiresAt": misspelt, "expiresat": misspelt, "ttl": misspelt,
 		"name": set(&name, d.name),
 		"role": set(&role, oneOf(d, "service", "viewer", "editor", "admin")),
 		"expiresAt": d.unlessNull(func() {

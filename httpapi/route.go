@@ -44,8 +44,10 @@ type route struct {
 	// one of the few turns for states, and for no turn of reads. nil: never.
 	hasState func(*request) bool
 	// rebuilds says whether a request may load or copy a model's state in the log, which all writes wait
-	// for, or read the history or all pending decisions. A tenant has one at a time. nil: never.
+	// for, or read the history. A tenant has one at a time. nil: never.
 	rebuilds func(*request) bool
+	// serial: a small request that may cost much. A tenant has one of all these at a time.
+	serial bool
 
 	v2           bool // has the envelope of the second version
 	ofrep        bool // has that of the OpenFeature Remote Evaluation Protocol

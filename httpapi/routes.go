@@ -79,8 +79,8 @@ func (s *Server) apiRoutes() []*route {
 		{method: get, path: "/api/v1/interaction-history", access: viewer, class: ClassRead, handle: s.listInteractions},
 		{method: get, path: "/api/v1/interaction-summaries", access: viewer, class: ClassRead, handle: s.listSummaries},
 		{method: get, path: "/api/v1/imports/{id}", access: recorder, class: ClassRead, strong: true, scoped: true, handle: s.getImport},
-		{method: remove, path: "/api/v1/imports/{id}", access: admin, class: ClassAdmin, write: true, handle: s.undoImport},
-		{method: remove, path: "/api/v1/customers/{id}", access: admin, class: ClassAdmin, write: true, rebuilds: always, handle: s.eraseCustomer},
+		{method: remove, path: "/api/v1/imports/{id}", access: admin, class: ClassAdmin, write: true, serial: true, handle: s.undoImport},
+		{method: remove, path: "/api/v1/customers/{id}", access: admin, class: ClassAdmin, write: true, serial: true, handle: s.eraseCustomer},
 
 		{method: get, path: "/api/v1/events", access: viewer, class: ClassRead, resumes: true, handle: s.events},
 		{method: get, path: webhooks, access: admin, class: ClassAdmin, handle: s.listWebhooks},

@@ -100,6 +100,8 @@ func (rq *request) handleInTurn() error {
 	switch rt := rq.route; {
 	case rt.hasState != nil && rt.hasState(rq):
 		return rq.inTurn(rq.server.stateTurns, (*request).handle)
+	case rt.serial:
+		return rq.inTurn(rq.server.serialTurns, (*request).handle)
 	case rt.takesTurns():
 		return rq.inTurn(rq.server.turns, (*request).handle)
 	}

@@ -56,7 +56,11 @@ func newStateTurns(memory int64) *turns {
 
 // newRebuildTurns returns turns for which no tenant waits for another.
 func newRebuildTurns() *turns {
-	return newTurns(math.MaxInt32, 1, rejectStates, "other changes of this tenant's models, or erasures")
+	return newTurns(math.MaxInt32, 1, rejectStates, "other changes of this tenant's models")
+}
+
+func newSerialTurns() *turns {
+	return newTurns(math.MaxInt32, 1, rejectBusy, "this tenant's other erasures, undos of imports, or tests of a warehouse")
 }
 
 // newReportTurns returns turns in which a tenant's report waits for at most one of each other tenant.

@@ -134,7 +134,7 @@ func (s *Server) optimizationRoutes() []*route {
 	const models, model = prefixV2 + "/models", prefixV2 + "/models/{id}"
 	return []*route{
 		{method: get, path: all, access: viewer, class: ClassRead, strong: true, handle: s.listOptimizations},
-		{method: post, path: all, access: editor, class: ClassWrite, write: true, handle: s.createOptimization},
+		{method: post, path: all, access: editor, class: ClassWrite, write: true, rebuilds: largeBody, handle: s.createOptimization},
 		{method: get, path: one, access: viewer, class: ClassRead, strong: true, handle: s.getOptimization},
 		{method: patch, path: one, access: editor, class: ClassWrite, write: true, handle: s.updateOptimization},
 		{method: post, path: one + "/models", access: editor, class: ClassWrite, write: true, handle: s.createOptimizationModel},

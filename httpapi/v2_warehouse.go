@@ -20,7 +20,7 @@ func (s *Server) warehouseRoutes() []*route {
 		{method: post, path: connections, access: admin, class: ClassAdmin, write: true, handle: s.createConnection},
 		{method: get, path: connection, access: admin, class: ClassAdmin, strong: true, handle: s.getConnection},
 		{method: remove, path: connection, access: admin, class: ClassAdmin, write: true, handle: s.deleteConnection},
-		{method: post, path: connection + "/test", access: admin, class: ClassAdmin, handle: s.testConnection},
+		{method: post, path: connection + "/test", access: admin, class: ClassAdmin, serial: true, handle: s.testConnection},
 		{method: get, path: metrics, access: editor, class: ClassRead, strong: true, handle: s.listWarehouseMetrics},
 		{method: post, path: metrics, access: editor, class: ClassWrite, write: true, handle: s.createWarehouseMetric},
 		{method: get, path: metric, access: editor, class: ClassRead, strong: true, handle: s.getWarehouseMetric},

@@ -142,6 +142,9 @@ const LevelUsualCodes = 21
 // LevelTerms is the level from which a contextual bandit learns what an offer's changing attributes do for that offer.
 const LevelTerms = 21
 
+// LevelSizedUndo is the level from which an undo reads only so many bytes in one entry.
+const LevelSizedUndo = 21
+
 // LevelOf returns the least level of a build that can apply a command, 0 of what
 // is none.
 func LevelOf(command []byte) uint8 {

@@ -317,6 +317,7 @@ func (o *Outcome) Lost() bool {
 }
 
 // Size is about the bytes that the outcome takes as text. Escapes in JSON can make them six times as many.
+// It decides where an undo pauses, so a change needs a new level of the log.
 func (o *Outcome) Size() int {
 	n := 200
 	for _, row := range [...]Row{o.Attributes, o.Context, o.OfferAttributes} {

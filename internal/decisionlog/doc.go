@@ -61,5 +61,5 @@
 // room is dropped and counted. One goroutine writes, every FlushInterval. A crash of
 // the process loses what was not written, of the machine what the system had not
 // brought to the disk; a file is synced when it is complete. Beyond TotalBytes the
-// oldest complete files are deleted, and counted.
+// largest tenant's oldest complete files are deleted, and counted.
 package decisionlog

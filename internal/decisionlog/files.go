@@ -89,6 +89,11 @@ type completeFile struct {
 	bytes int64
 }
 
+func (c completeFile) dir() string {
+	dir, _ := filepath.Split(c.path)
+	return dir
+}
+
 func newFiles(options *Options) *files {
 	return &files{options: options, growing: map[stream]*growing{}, opened: nameOf(time.Now())}
 }
@@ -270,17 +275,23 @@ const nameTime = "20060102T150405.000"
 
 func nameOf(t time.Time) string { return t.UTC().Format(nameTime) }
 
-// shed deletes the oldest complete files while all together are too large.
+// shed deletes complete files while all together are too large: the oldest of the tenant that has the most.
 func (f *files) shed() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for len(f.complete) > 0 && f.bytes+f.open > f.options.TotalBytes {
-		oldest := f.complete[0]
+		sizes, most := map[string]int64{}, int64(0)
+		for _, c := range f.complete {
+			sizes[c.dir()] += c.bytes
+			most = max(most, sizes[c.dir()])
+		}
+		i := slices.IndexFunc(f.complete, func(c completeFile) bool { return sizes[c.dir()] == most })
+		oldest := f.complete[i]
 		if err := os.Remove(oldest.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			f.warn(err)
 			return
 		}
-		f.complete = f.complete[1:]
+		f.complete = slices.Delete(f.complete, i, i+1)
 		f.bytes -= oldest.bytes
 		f.figures.DeletedFiles++
 	}

@@ -392,3 +392,21 @@ func FuzzReadParquet(f *testing.F) {
 		_, _ = readParquet(bytes.NewReader(content), int64(len(content)), func(*Record) error { return nil })
 	})
 }
+
+func TestTheLargestTenantMakesRoom(t *testing.T) {
+	o := testOptions(t)
+	record := AppendDecision(nil, some("b"))
+	o.FileBytes, o.TotalBytes = 64<<10, 256<<10
+	l := mustOpen(t, o)
+	l.Append("quiet", NDJSON, AppendDecision(nil, some("a")))
+	for range 10 {
+		for range 60_000 / len(record) {
+			l.Append("busy", NDJSON, record)
+		}
+		l.Complete()
+	}
+	l.Close()
+	if got, _ := readIDs(t, o.Dir); !slices.Contains(got, "a") || l.Stats().DeletedFiles == 0 {
+		t.Errorf("got %+v, want deleted files, and not that of the quiet tenant", l.Stats())
+	}
+}

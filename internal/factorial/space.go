@@ -3,7 +3,9 @@ package factorial
 import (
 	"fmt"
 	"maps"
+	"math/big"
 	"slices"
+	"sync"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 )
@@ -90,6 +92,8 @@ func (s *Space) exclude(combinations []Combination, p *decision.Problems) {
 		p.Addf(excludedPath, "must have at most %d combinations, got %d", maxExcluded, len(combinations))
 		return
 	}
+	var excluded, named big.Int
+	byLevel := sync.OnceValue(s.variantsByLevel)
 	for i, c := range combinations {
 		path := fmt.Sprintf("%s[%d]", excludedPath, i)
 		if len(c) == 0 {
@@ -101,11 +105,17 @@ func (s *Space) exclude(combinations []Combination, p *decision.Problems) {
 				p.Addf(path, "must not exclude the baseline, the first level of every factor")
 				continue
 			}
-			s.mark(fixed, 0, 0)
+			named.SetInt64(-1) // all bits
+			for f, level := range fixed {
+				if level >= 0 {
+					named.And(&named, &byLevel()[f][level])
+				}
+			}
+			excluded.Or(&excluded, &named)
 		}
 	}
-	for v, out := range s.excluded {
-		if !out {
+	for v := range s.excluded {
+		if s.excluded[v] = excluded.Bit(v) == 1; !s.excluded[v] {
 			s.allowed = append(s.allowed, uint16(v))
 		}
 	}
@@ -132,19 +142,17 @@ func (s *Space) fix(c Combination, path string, p *decision.Problems) (fixed []i
 	return fixed, ok
 }
 
-// mark excludes the variants from the first on that have the fixed levels.
-func (s *Space) mark(fixed []int, f, first int) {
-	if f == len(fixed) {
-		s.excluded[first] = true
-		return
+// variantsByLevel returns, by design factor and level, a set of bits of the variants that have it.
+func (s *Space) variantsByLevel() [][]big.Int {
+	sets := make([][]big.Int, len(s.Design))
+	for f := range sets {
+		sets[f] = make([]big.Int, len(s.Design[f].Levels))
+		for v := range slices.Backward(s.excluded) {
+			set := &sets[f][v/s.strides[f]%len(sets[f])]
+			set.SetBit(set, v, 1)
+		}
 	}
-	if fixed[f] >= 0 {
-		s.mark(fixed, f+1, first+fixed[f]*s.strides[f])
-		return
-	}
-	for l := range s.Design[f].Levels {
-		s.mark(fixed, f+1, first+l*s.strides[f])
-	}
+	return sets
 }
 
 func indexOf(factors []Factor, name string) int {

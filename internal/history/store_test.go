@@ -86,7 +86,7 @@ func apply(t failer, s *Store, index uint64, e entry) []decision.Outcome {
 		case "erase":
 			b.Erase(p.tenant, p.outcome.CustomerID)
 		case "undo":
-			b.UndoImport(p.tenant, p.outcome.ImportID, true, seen, func(*decision.Outcome, int64) {})
+			b.UndoImport(p.tenant, p.outcome.ImportID, UndoRules{Exact: true, Sized: true}, seen, func(*decision.Outcome, int64) {})
 		case "put":
 			b.PutState(p.tenant, p.model, p.version, []byte(p.state))
 		case "deleteState":

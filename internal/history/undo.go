@@ -15,24 +15,31 @@ import (
 // What one call of Undo does at most, so that other entries need not wait for it.
 const (
 	maxUndone = 500
-	maxReads  = 2_000 // of customers' rows, to find the last contacts that are left
+	maxReads  = 2_000   // of customers' rows, to find the last contacts that are left
+	maxBytes  = 4 << 20 // of all rows that are read, and again of those of the last customer
 )
+
+// UndoRules say what the level of the log allows an undo.
+type UndoRules struct {
+	Exact bool // see UndoImport
+	Sized bool // maxBytes holds
+}
 
 // UndoImport takes back outcomes that an import brought in entries before this one, those
 // that were recorded first, and calls f with each: it is gone from then on, from the
 // summary of its customer with its offer too. recorded is a time at or before that of the
 // entry that brought it. The outcome is valid during the call only. impression says which
-// types of outcomes are impressions. more says that another entry is to go on: with exact, that
+// types of outcomes are impressions. more says that another entry is to go on: with Exact, that
 // there are more outcomes; without it, as in older builds, that there may be. f gets the rejoins too.
 //
 // It reads from disk, as few commands do: what it finds there is the same on every node.
-func (b *Batch) UndoImport(tenant uint32, importID string, exact bool, impression func(outcomeType string) bool, f func(o *decision.Outcome, recorded int64)) (more bool) {
+func (b *Batch) UndoImport(tenant uint32, importID string, rules UndoRules, impression func(outcomeType string) bool, f func(o *decision.Outcome, recorded int64)) (more bool) {
 	t := b.image.tenant(tenant)
 	if b.err != nil || t == nil {
 		return false
 	}
 	u := undo{
-		image: b.image, t: t, importID: importID, impression: impression,
+		image: b.image, t: t, importID: importID, impression: impression, sized: rules.Sized,
 		hidden: t.erased.load(), end: decision.InteractionID{Index: b.index}, contacts: map[string]map[string]int64{},
 	}
 	j := job{kind: jobImport, space: t.space, hash: summaries.Hash(importID)}
@@ -59,8 +66,8 @@ func (b *Batch) UndoImport(tenant uint32, importID string, exact bool, impressio
 		f(o, t.segmentOf(o.ID).opened)
 		n++
 		j.to = after(o.ID)
-		full = n == maxUndone || u.reads >= maxReads
-		more = full && !exact
+		full = n == maxUndone || u.reads >= maxReads || u.bytes >= maxBytes
+		more = full && !rules.Exact
 		return !more, nil
 	}))
 	if n > 0 {
@@ -78,6 +85,8 @@ type undo struct {
 	hidden   hidden
 	end      decision.InteractionID // exclusive
 	reads    int
+	sized    bool
+	bytes    int                         // that were read; 0 unless sized
 	contacts map[string]map[string]int64 // the last ones that are left, by customer and offer
 
 	impression func(outcomeType string) bool
@@ -112,6 +121,9 @@ func (u *undo) each(kind byte, hash uint64, start decision.InteractionID, backwa
 		}
 		if err != nil {
 			return corruptRow("history.UndoImport", u.t.ordinal, id, err)
+		}
+		if u.sized {
+			u.bytes += o.Size()
 		}
 		if goOn, err := f(&o); err != nil || !goOn {
 			return err
@@ -167,13 +179,13 @@ func (u *undo) lastContact(o *decision.Outcome) (int64, error) {
 	if !known {
 		left = map[string]int64{}
 		u.contacts[o.CustomerID] = left
-		n := 0
+		n, most := 0, u.bytes+maxBytes
 		err := u.each(kindCustomer, summaries.Hash(o.CustomerID), after(*u.t.floor.Load()), true, func(other *decision.Outcome) (bool, error) {
 			if other.CustomerID == o.CustomerID && other.ImportID != u.importID && summaries.IsContact(other, u.impression(other.Type)) {
 				left[other.OfferID] = max(left[other.OfferID], other.At, 1)
 			}
 			n++
-			return n < maxLookups, nil
+			return n < maxLookups && u.bytes < most, nil
 		})
 		if u.reads += n; err != nil {
 			return 0, err

@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -23,7 +24,7 @@ func TestUndoImport(t *testing.T) {
 	left := imported
 	for index := uint64(3); ; index++ {
 		b := s.Begin(index, 2000)
-		more := b.UndoImport(1, "july", true, seen, func(o *decision.Outcome, recorded int64) {
+		more := b.UndoImport(1, "july", UndoRules{Exact: true, Sized: true}, seen, func(o *decision.Outcome, recorded int64) {
 			if left--; o.ImportID != "july" || recorded != 1000 {
 				t.Errorf("%+v of %d is undone", o, recorded)
 			}
@@ -54,5 +55,22 @@ func TestUndoImport(t *testing.T) {
 	swept(s)
 	if page, err := s.List(1, Filter{CustomerID: "c0"}, decision.InteractionID{}, 10); err != nil || page.Total != 1 || len(page.Rows) != 1 {
 		t.Errorf("List() = %+v, %v, want the one that is left", page, err)
+	}
+}
+
+func TestAnUndoOfLargeRowsPausesSooner(t *testing.T) {
+	for sized, want := range map[bool]int{false: 10, true: 2} { // each is read twice
+		s, e := openStore(t, testOptions()), entry{at: 1000}
+		for i := range 10 {
+			p := record(1, fmt.Sprint("c", i), "loan", decision.Positive, 500)
+			p.outcome.ImportID, p.outcome.Attributes = "july", decision.Row{{Name: "a", Kind: decision.Text, Text: strings.Repeat("x", 1<<20)}}
+			e.ops = append(e.ops, p)
+		}
+		apply(t, s, 1, e)
+		b, undone := s.Begin(2, 2000), 0
+		more := b.UndoImport(1, "july", UndoRules{Exact: true, Sized: sized}, seen, func(*decision.Outcome, int64) { undone++ })
+		if err := b.Commit(); err != nil || undone != want || more != sized {
+			t.Errorf("sized %t: %d are undone, more %t, %v; want %d", sized, undone, more, err, want)
+		}
 	}
 }

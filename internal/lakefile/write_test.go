@@ -12,8 +12,8 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
-	"sync"
 	"strings"
+	"sync"
 	"testing"
 	"unsafe"
 

@@ -10,6 +10,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/erasure"
+	"github.com/praetor-engine/praetor/internal/history"
 	"github.com/praetor-engine/praetor/internal/idempotency"
 )
 
@@ -40,7 +41,8 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 	}
 	counted := catalogue.FindImport(m.Catalogue, tenant, c.ImportID)
 	var silences []actors.UndoneAnswer
-	more := ctx.batch.UndoImport(t.Ordinal, c.ImportID, level >= command.LevelUndo, impression, func(o *decision.Outcome, recorded int64) {
+	rules := history.UndoRules{Exact: level >= command.LevelUndo, Sized: level >= command.LevelSizedUndo}
+	more := ctx.batch.UndoImport(t.Ordinal, c.ImportID, rules, impression, func(o *decision.Outcome, recorded int64) {
 		if found = true; o.Original == nil {
 			done.Outcomes++
 		}

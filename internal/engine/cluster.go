@@ -36,6 +36,9 @@ func (e *Engine) ClusterStatus(ctx context.Context) api.ClusterStatus {
 			n.AppliedIndex, n.LastContactMs, n.Version, n.Level = &p.AppliedIndex, &contact, p.Version, p.Level
 			n.Healthy, n.Problem = p.Ready, p.Problem
 			_ = json.Unmarshal(p.Detail, &n.NodeDetail) // an older build has none
+			if n.Diverged {
+				n.Healthy, n.Problem = false, "its state differs from that of most nodes: it is out of service"
+			}
 		}
 		if p.ID == s.NodeID { // the engine knows more of its own node than the log does
 			if err := e.TakesWrites(); err != nil {

@@ -50,3 +50,13 @@ func TestANodeDescribesItsWrongClock(t *testing.T) {
 	ahead.Store(int64(time.Hour))
 	until(t, n.ctx, func() bool { return n.Describe(api.Load{}).ClockSkewMs > time.Hour.Milliseconds()/2 })
 }
+
+func TestAMemberThatDivergedIsNotHealthy(t *testing.T) {
+	t.Parallel()
+	n, _ := leader(t, trio(t, func(c *Config) { c.Cluster.Detail = func() []byte { return []byte(`{"diverged":true}`) } }))
+	for _, member := range n.ClusterStatus(n.ctx).Nodes {
+		if member.Healthy {
+			t.Errorf("got %+v, want a problem", member)
+		}
+	}
+}

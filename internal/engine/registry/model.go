@@ -126,14 +126,14 @@ func configuring(w *core.Write, kind command.Kind, f *catalogue.ModelFields) *co
 
 // levelOf returns the level of the builds that read all of a state.
 func levelOf(state json.RawMessage) uint8 {
-	type offer struct{ TermsHash uint32 }
+	type offer struct{ FirstTerms *struct{} }
 	var s struct {
 		Crosses struct{ Sets json.RawMessage } // of a logistic regression
 		Offers  []offer                        // of a contextual bandit
 	}
 	_ = json.Unmarshal(state, &s) // what is no object has none
 	switch {
-	case slices.ContainsFunc(s.Offers, func(o offer) bool { return o.TermsHash != 0 }):
+	case slices.ContainsFunc(s.Offers, func(o offer) bool { return o.FirstTerms != nil }):
 		return command.LevelTerms
 	case s.Crosses.Sets != nil:
 		return command.LevelSets

@@ -41,8 +41,8 @@ type offer struct {
 	row
 	seen uint64 // the number of the outcome that it last had
 
-	termsHash uint32 // see terms.go; 0: not known
-	terms     *row   // nil: they have never changed
+	first *firstTerms // see terms.go; nil: not known
+	terms *row        // nil: they have never changed
 }
 
 type table = arms.Table[offer, rowView]
@@ -224,7 +224,11 @@ func (l *Learner) encode(ex *learn.Example) {
 		l.grown = true
 	}
 	grown = l.traits.grow(ex.Offer, l.uses, l.room(&l.customer)) || grown
-	if !l.firstNumbers && l.traits.observe(ex.Offer, (*input).observeDistinct) {
+	take := (*input).follow
+	if l.noTerms {
+		take = (*input).observeDistinct
+	}
+	if !l.firstNumbers && l.traits.observe(ex.Offer, take) {
 		l.grown = true
 	}
 	if grown {
@@ -259,9 +263,7 @@ func (l *Learner) Bytes() int {
 	const weight, row, input, column = 48, 160, 400, 64
 	if l.offerWeights == 0 && l.offers.Len() > 0 {
 		for _, c := range l.offers.Owned() {
-			if l.offerWeights += len(c.State.w); c.State.terms != nil {
-				l.offerWeights += len(termVariances)
-			}
+			l.offerWeights += len(c.State.w) + c.State.termWeights()
 		}
 	}
 	n := l.offers.Bytes(row) + weight*l.offerWeights + 8*len(l.prior.variance)*len(l.customer.groups)
@@ -303,7 +305,7 @@ func (l *Learner) partsOf(ex *learn.Example, c *arms.Cell[offer, rowView]) {
 	}
 	if c != nil && c.State.terms != nil {
 		c.State.terms.extend(l.termColumns())
-		l.termFeatures, _ = l.traits.terms(ex.Offer, l.termFeatures[:0])
+		l.termFeatures = l.traits.terms(c.State.first, ex.Offer, l.termFeatures[:0])
 		l.parts = append(l.parts, part{c.State.terms, 1, l.termFeatures, termVariances})
 	}
 }

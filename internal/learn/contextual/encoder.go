@@ -278,6 +278,21 @@ func (in *input) observeDistinct(x float64) bool {
 	return true
 }
 
+// follow is observeDistinct that opens a fixed sample again when more than a fifth of the values are
+// beyond its knots, as after a rise of all prices. The count above lastRenewal says by how many.
+func (in *input) follow(x float64) bool {
+	const beyond, patience = 4, 200
+	if s, n := in.sample, len(in.knots); s != nil && s.count >= lastRenewal && n > 0 {
+		if x < in.knots[0] || x > in.knots[n-1] {
+			s.count += beyond + 1
+		}
+		if s.count = max(s.count-1, lastRenewal); s.count > lastRenewal+patience {
+			s.count = mostSampled
+		}
+	}
+	return in.observeDistinct(x)
+}
+
 // snapshot returns what a view may keep while the encoder grows.
 func (e *encoder) snapshot() encoder {
 	s := *e

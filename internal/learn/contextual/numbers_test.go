@@ -95,6 +95,7 @@ func TestNumbersOfOffersInAnOlderState(t *testing.T) {
 	for _, s := range sales {
 		old, rng := newLearner(&learn.Spec{}, new(decision.Problems)), rand.New(rand.NewPCG(3, 4))
 		old.SetOfferNumbers(false)
+		old.SetTerms(false)
 		s.teach(old, rng, 1000)
 		if got := old.traits.inputs[0].sample.count; got >= uint64(s.offers) {
 			t.Errorf("%s: got %d sampled numbers, want at most one of each offer but the first", s.name, got)

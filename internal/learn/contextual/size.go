@@ -35,7 +35,7 @@ func CheckSize(state json.RawMessage) error {
 		return decision.Invalid("modelState", "must have at most %d pairs of features, got %d of attributes and %d of offerAttributes", maxWeights, columns, rows)
 	case d.Factors > groups:
 		return decision.Invalid("modelState.factors", "must have at most %d rows, got %d", groups, d.Factors)
-	case int(d.Traits) > rows:
+	case int(d.Traits) > rows+1: // see StateJSON
 		return decision.Invalid("modelState.traits", "must have %d rows, got %d", rows, d.Traits)
 	case int(d.Offers) > min(arms.LimitMax, len(state)/leastOffer):
 		return decision.Invalid("modelState.offers", "must be at most %d, each with an offerId, got %d", arms.LimitMax, d.Offers)

@@ -57,8 +57,29 @@ type offerDoc struct {
 
 // termsDoc is what version 2 of the state adds to an offer.
 type termsDoc struct {
-	TermsHash uint32  `json:"termsHash,omitempty"`
-	Terms     *rowDoc `json:"terms,omitempty"`
+	First *firstTerms `json:"firstTerms,omitempty"`
+	Terms *rowDoc     `json:"terms,omitempty"`
+}
+
+func (d *document) hasTerms() bool {
+	return slices.ContainsFunc(d.Offers, func(o offerDoc) bool { return o.First != nil })
+}
+
+func (t *termsDoc) append(dst []byte) []byte {
+	if t.First == nil {
+		return append(dst, 0)
+	}
+	return cmp.Or(t.Terms, &rowDoc{}).append(appendFloats(wire.AppendUvarint(dst, 1+uint64(t.First.Set)), t.First.Numbers))
+}
+
+func readTerms(r *wire.Reader) (t termsDoc) {
+	if set := r.Uvarint(); set > 0 {
+		t.First = &firstTerms{uint16(set - 1), readFloats(r)}
+		if terms := readRow(r); len(terms.Weights) > 0 {
+			t.Terms = &terms
+		}
+	}
+	return t
 }
 
 func (l *Learner) document() document {
@@ -67,7 +88,7 @@ func (l *Learner) document() document {
 		d.Traits = append(d.Traits, r.document())
 	}
 	for _, c := range l.offers.Owned() {
-		o := offerDoc{c.ID, c.State.seen, c.State.document(), termsDoc{TermsHash: c.State.termsHash}}
+		o := offerDoc{c.ID, c.State.seen, c.State.document(), termsDoc{First: c.State.first}}
 		if c.State.terms != nil {
 			o.Terms = new(c.State.terms.document())
 		}
@@ -133,7 +154,10 @@ func (l *Learner) restore(d *document) error {
 		if err := c.State.restore(&o.rowDoc, len(l.customer.groups)); err != nil {
 			return fmt.Errorf("offers[%d]: %w", i, err)
 		}
-		if c.State.termsHash = o.TermsHash; o.TermsHash != 0 && o.Terms != nil {
+		if o.First != nil && len(o.First.Numbers) > maxTerms {
+			return fmt.Errorf("offers[%d].firstTerms: got %d numbers, want at most %d", i, len(o.First.Numbers), maxTerms)
+		}
+		if c.State.first = o.First; o.First != nil && o.Terms != nil {
 			c.State.terms = new(row)
 			if err := c.State.terms.restore(o.Terms, l.termColumns()); err != nil {
 				return fmt.Errorf("offers[%d].terms: %w", i, err)
@@ -210,9 +234,14 @@ func (r *row) restore(d *rowDoc, columns int) error {
 
 func finite(x float64) bool { return math.Abs(x) <= math.MaxFloat64 }
 
-// StateJSON returns the state as a document.
+// StateJSON returns the state as a document. With terms, its traits end in an empty row. That makes
+// older builds refuse it: they would ignore the terms, and rank wrongly.
 func (l *Learner) StateJSON() (json.RawMessage, error) {
-	b, err := json.Marshal(l.document())
+	d := l.document()
+	if d.hasTerms() {
+		d.Traits = append(d.Traits, rowDoc{})
+	}
+	b, err := json.Marshal(d)
 	if err != nil {
 		return nil, fmt.Errorf("contextual: state: %w", err)
 	}
@@ -227,7 +256,12 @@ func (l *Learner) parseState(raw json.RawMessage, problems *decision.Problems) {
 	var d document
 	if err := json.Unmarshal(raw, &d); err != nil {
 		problems.Addf("modelState", "%v", err)
-	} else if err := l.restore(&d); err != nil {
+		return
+	}
+	if n := len(d.Traits); n > 0 && d.hasTerms() {
+		d.Traits = d.Traits[:n-1]
+	}
+	if err := l.restore(&d); err != nil {
 		problems.Addf("modelState", "%v", err)
 	}
 }
@@ -239,7 +273,7 @@ const stateVersion, termsVersion = 1, 2
 func (l *Learner) AppendState(dst []byte) []byte {
 	d := l.document()
 	version := byte(stateVersion)
-	if slices.ContainsFunc(d.Offers, func(o offerDoc) bool { return o.TermsHash != 0 }) {
+	if d.hasTerms() {
 		version = termsVersion
 	}
 	dst = append(dst, version)
@@ -260,8 +294,8 @@ func (l *Learner) AppendState(dst []byte) []byte {
 		o := &d.Offers[i]
 		dst = wire.AppendString(dst, o.OfferID)
 		dst = wire.AppendUvarint(dst, o.Seen)
-		if dst = o.append(dst); version == termsVersion {
-			dst = cmp.Or(o.Terms, &rowDoc{}).append(wire.AppendUvarint(dst, uint64(o.TermsHash)))
+		if dst = o.rowDoc.append(dst); version == termsVersion {
+			dst = o.termsDoc.append(dst)
 		}
 	}
 	return dst
@@ -317,10 +351,7 @@ func (l *Learner) readState(state string) error {
 	for range r.Count(minRowSize + 2) {
 		o := offerDoc{OfferID: r.String(), Seen: r.Uvarint(), rowDoc: readRow(&r)}
 		if version == termsVersion {
-			o.TermsHash = uint32(r.Uvarint())
-			if terms := readRow(&r); len(terms.Weights) > 0 {
-				o.Terms = &terms
-			}
+			o.termsDoc = readTerms(&r)
 		}
 		d.Offers = append(d.Offers, o)
 	}

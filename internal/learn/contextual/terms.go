@@ -2,74 +2,136 @@ package contextual
 
 import (
 	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
-	"github.com/praetor-engine/praetor/internal/hash"
-	"github.com/praetor-engine/praetor/internal/learn/encode"
 )
 
-// The terms of an offer are its attributes in one decision, such as a discount. The rows of traits give
-// them the same effect on all offers, and none to a number that is missing. So an offer whose terms
-// have changed once gets a second row. Its features are not the customer's, but two for each attribute
-// of the offer: whether it is there, and its number or truth value.
+// The terms of an offer are its attributes in one decision, such as a price or a discount. The rows of
+// traits give them the same effect on all offers, by their rank among all offers. So an offer whose terms
+// change gets a second row. Its features are not the customer's. They say how each attribute differs
+// from the offer's first terms, so an attribute that never changes has none.
+const (
+	termSwitched = iota // it is set and was not, or the other way round; 0, false and null are not set
+	termRank            // the difference of the normal scores
+	termRatio           // about 3·ln of the ratio, up to twice or half
+	termKinds
+)
 
 // maxTerms bounds the attributes that have these features; those that came first do.
 const maxTerms = 16
 
-// termVariances is the prior of such a row.
-var termVariances = append([]float64{0.2}, slices.Repeat([]float64{0.7, 0.2}, maxTerms)...)
+// termVariances is the prior of a row of terms.
+var termVariances = append([]float64{0.2}, slices.Repeat([]float64{termSwitched: 1, termRank: 0.1, termRatio: 1}, maxTerms)...)
 
-// terms appends the features of an offer's attributes. It also returns their hash, which is never 0.
-func (e *encoder) terms(attributes decision.Row, dst []feature) ([]feature, uint32) {
-	dst = append(dst, feature{0, 1})
-	var sum uint64
-	var values decision.Row
-	for at, found := 0, false; len(attributes) > 0; {
-		values, attributes = encode.Cut(attributes)
-		if at, found = e.seek(at, values[0].Name); !found || e.inputs[at].ordinal >= maxTerms {
-			continue
-		}
-		in, v := &e.inputs[at], &values[0]
-		there := 1 + 2*in.ordinal
-		dst, sum = append(dst, feature{there, 1}), hash.Mix(sum+uint64(there))
-		if v.Kind == decision.Number || v.Kind == decision.Bool {
-			sum = hash.Mix(sum + math.Float64bits(v.Num))
-		}
-		if v.Kind == decision.Number && len(in.knots) > 0 {
-			dst = append(dst, feature{there + 1, normalScore(rank(in.knots, v.Num))})
-		} else if v.Kind == decision.Bool {
-			dst = append(dst, feature{there + 1, v.Num - 0.5})
-		}
-	}
-	return dst, uint32(sum) | 1
+// firstTerms are those of an offer's first outcome. Views share them, so they are replaced and not changed.
+type firstTerms struct {
+	Set     uint16    `json:"set"`               // a bit for each attribute, in order of arrival
+	Numbers []float64 `json:"numbers,omitempty"` // of each, the first that was not 0, also of a later outcome
 }
 
-// SetTerms with false has the learner give no offer a row for its terms, as older builds do. It is not part of the state.
-func (l *Learner) SetTerms(learned bool) { l.noTerms = !learned }
-
-// watchTerms gives an offer its second row when its attributes are not those of its last outcome.
-func (l *Learner) watchTerms(o *offer, attributes decision.Row) {
-	if l.noTerms || o.terms != nil {
-		return
+func (f *firstTerms) number(ordinal int32) float64 {
+	if int(ordinal) < len(f.Numbers) {
+		return f.Numbers[ordinal]
 	}
-	was := o.termsHash
-	if l.termFeatures, o.termsHash = l.traits.terms(attributes, l.termFeatures[:0]); was != 0 && was != o.termsHash {
-		if o.terms = new(row); l.offerWeights > 0 {
-			l.offerWeights += len(termVariances)
+	return 0
+}
+
+// eachTerm calls f with the numbers among an offer's attributes that are set. It returns all that are set.
+func (e *encoder) eachTerm(attributes decision.Row, f func(in *input, x float64)) (set uint16) {
+	at, found := 0, false
+	for i := range attributes {
+		v := &attributes[i]
+		if at, found = e.seek(at, v.Name); !found { // so is a further member of a set
+			continue
+		}
+		in := &e.inputs[at]
+		if at++; in.ordinal >= maxTerms || (v.Kind == decision.Number || v.Kind == decision.Bool) && v.Num == 0 {
+			continue
+		}
+		if set |= 1 << in.ordinal; v.Kind == decision.Number {
+			f(in, v.Num)
 		}
 	}
+	return set
+}
+
+// terms appends the constant and the features of an offer's attributes.
+func (e *encoder) terms(first *firstTerms, attributes decision.Row, dst []feature) []feature {
+	dst = append(dst, feature{0, 1})
+	switched := first.Set ^ e.eachTerm(attributes, func(in *input, x float64) {
+		was, at := first.number(in.ordinal), 1+termKinds*in.ordinal
+		if was == 0 || was == x {
+			return
+		}
+		size := max(math.Abs(x), math.Abs(was)) // so that no sum overflows
+		a, b := x/size, was/size
+		dst = append(dst, feature{at + termRatio, min(max(float64(6*(a-b))/(math.Abs(a)+math.Abs(b)), -2), 2)})
+		if len(in.knots) > 0 {
+			dst = append(dst, feature{at + termRank, normalScore(rank(in.knots, x)) - normalScore(rank(in.knots, was))})
+		}
+	})
+	// All switch together where a history had no attributes. That is one change.
+	for rest := switched; rest != 0; rest &= rest - 1 {
+		dst = append(dst, feature{1 + termKinds*int32(bits.TrailingZeros16(rest)) + termSwitched, 1 / math.Sqrt(float64(bits.OnesCount16(switched)))})
+	}
+	return dst
+}
+
+// SetTerms with false has the learner give no offer a row for its terms, and follow no prices, as older builds do.
+// It is not part of the state.
+func (l *Learner) SetTerms(learned bool) { l.noTerms = !learned }
+
+// watchTerms notes an offer's first terms, and gives it its second row when it has others.
+func (l *Learner) watchTerms(o *offer, attributes decision.Row) {
+	if l.noTerms {
+		return
+	}
+	weights := o.termWeights()
+	if o.first == nil {
+		o.first = &firstTerms{Set: l.traits.eachTerm(attributes, func(*input, float64) {})}
+	}
+	l.traits.eachTerm(attributes, func(in *input, x float64) {
+		if o.first.number(in.ordinal) == 0 {
+			numbers := make([]float64, max(len(o.first.Numbers), int(in.ordinal)+1))
+			copy(numbers, o.first.Numbers)
+			numbers[in.ordinal], o.first = x, &firstTerms{o.first.Set, numbers}
+		}
+	})
+	if o.terms == nil {
+		if l.termFeatures = l.traits.terms(o.first, attributes, l.termFeatures[:0]); len(l.termFeatures) > 1 {
+			o.terms = new(row)
+		}
+	}
+	if l.offerWeights > 0 {
+		l.offerWeights += o.termWeights() - weights
+	}
+}
+
+// termWeights returns the most memory that an offer's terms take, in weights.
+func (o *offer) termWeights() (n int) {
+	if o.first != nil {
+		n = 1 + len(o.first.Numbers)/4
+	}
+	if o.terms != nil {
+		n += len(termVariances)
+	}
+	return n
 }
 
 // termColumns returns how many features a row of terms has now.
-func (l *Learner) termColumns() int { return 1 + 2*min(len(l.traits.inputs), maxTerms) }
+func (l *Learner) termColumns() int { return 1 + termKinds*min(len(l.traits.inputs), maxTerms) }
 
-// scoreTerms returns the part of an offer's terms in its log-odds, and its variance.
-func (v *view) scoreTerms(s *scratch, terms *rowView, attributes decision.Row) (z, variance float64) {
-	s.terms, _ = v.traits.terms(attributes, s.terms[:0])
-	var x [1 + 2*maxTerms]short
+// scoreTerms returns the part of an offer's terms in its log-odds, and its variance. New terms are
+// uncertain before their first outcome, so a weak offer is tried again after a price cut.
+func (v *view) scoreTerms(s *scratch, own *rowView, attributes decision.Row) (z, variance float64) {
+	if s.terms = v.traits.terms(own.first, attributes, s.terms[:0]); len(s.terms) == 1 && own.terms == nil {
+		return 0, 0
+	}
+	var x [1 + termKinds*maxTerms]short
 	for i, f := range s.terms {
 		x[i] = short{f.at, float32(f.x)}
 	}
-	return terms.score(x[:len(s.terms)], termVariances)
+	return own.terms.score(x[:len(s.terms)], termVariances)
 }

@@ -79,6 +79,9 @@ func TestTermsAreStoredAndExplained(t *testing.T) {
 				t.Errorf("version %d: a copy learns something else", version)
 			}
 		}
+		if _, err := New(learn.Spec{}, bytes.ReplaceAll(text, []byte("erms"), nil)); (err != nil) != terms {
+			t.Errorf("version %d: a build that ignores the terms says %v", version, err)
+		}
 		var res learn.Result
 		l.Publish().Score(&learn.Request{Row: number("age", 1), OfferID: "B", Offer: p.on, Explain: true}, &res)
 		z := res.Baseline
@@ -106,6 +109,67 @@ func TestTermsCostLittleWhereOffersAgree(t *testing.T) {
 		t.Logf("%s: without terms and with them, %.3f of the way, at a distance of %.3f", s.name, way, distance)
 		if way[1] < way[0]-0.05 {
 			t.Errorf("%s: got %.3f of the way, and %.3f without terms", s.name, way[1], way[0])
+		}
+	}
+}
+
+// Markets in which offers are ranked by rate × price, and only the price is sent.
+func TestPricesThatChange(t *testing.T) {
+	const runs = 10
+	for _, c := range []struct {
+		name                  string
+		offers, before, after int // before, the offers are shown at random
+		offer                 func(rng *rand.Rand, k int, after bool) (price, rate float64)
+		want                  float64
+	}{
+		{"a weak offer gets cheaper", 3, 4500, 2000, func(_ *rand.Rand, k int, after bool) (float64, float64) {
+			if k == 0 && after {
+				return 35, 0.3
+			}
+			return [...]float64{50, 30, 60}[k], [...]float64{0.02, 0.15, 0.06}[k]
+		}, 0.8},
+		{"all prices leave their range", 3, 12_000, 8000, func(rng *rand.Rand, _ int, after bool) (float64, float64) {
+			list, x := 45.0, 2*rng.Float64()-1
+			if after {
+				list = 60
+			}
+			return list * (1 + 0.12*x), learn.Sigmoid(-2 - 1.1*x)
+		}, 0.7},
+		{"sales in a catalogue", 10, 10_000, 6000, func(rng *rand.Rand, k int, _ bool) (float64, float64) {
+			list, rate := 10*math.Pow(1.2, float64(k)), 0.08/math.Pow(1.2, float64(k))
+			if rng.IntN(4) == 0 {
+				return 0.85 * list, 4 * rate
+			}
+			return list, rate
+		}, 0.7},
+	} {
+		var way [2]float64 // from random to perfect choice, in the last half
+		for run := range 2 * runs {
+			l, rng := newLearner(&learn.Spec{}, new(decision.Problems)), rand.New(rand.NewPCG(uint64(run/2), 1))
+			l.SetTerms(run%2 == 1)
+			req, rates := learn.RankRequest{Rand: rng, Offers: make([]learn.Candidate, c.offers)}, make([]float64, c.offers)
+			var gained, possible float64
+			for i := -c.before; i < c.after; i++ {
+				var mean, best float64
+				for k := range rates {
+					price, rate := c.offer(rng, k, i >= 0)
+					req.Offers[k], rates[k] = learn.Candidate{ID: string(rune('a' + k)), Value: price, Attributes: number("price", price)}, rate
+					mean, best = mean+price*rate/float64(c.offers), max(best, price*rate)
+				}
+				k := rng.IntN(c.offers)
+				if i >= 0 {
+					k = firstOf(req.Offers, l.Publish().(learn.RankView).Rank(&req, nil))
+				}
+				l.Observe(&learn.Example{OfferID: req.Offers[k].ID, Offer: req.Offers[k].Attributes, Positive: rng.Float64() < rates[k], Weight: 1})
+				if i >= c.after/2 {
+					gained, possible = gained+req.Offers[k].Value*rates[k]-mean, possible+best-mean
+				}
+			}
+			way[run%2] += gained / possible / runs
+		}
+		t.Logf("%s: %.2f of the way without terms, %.2f with them", c.name, way[0], way[1])
+		if way[1] < c.want {
+			t.Errorf("%s: got %.2f of the way, want %v", c.name, way[1], c.want)
 		}
 	}
 }

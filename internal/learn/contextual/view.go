@@ -40,6 +40,7 @@ type rowView struct {
 	n           float32  // the information of its outcomes
 	cells       []cell   // by feature
 	terms       *rowView // of an offer, if it has that row
+	first       *firstTerms
 }
 
 // cell has a weight, P_j and 2μ_j of the posterior, and the row's sum q_j.
@@ -70,7 +71,7 @@ func (l *Learner) Publish() learn.View {
 	}
 	l.offers.Publish(func(o *offer) *rowView {
 		own := l.render(&o.row, l.prior.variance[groupOffer])
-		if o.terms != nil {
+		if own.first = o.first; o.terms != nil {
 			own.terms = l.render(o.terms, termVariances)
 		}
 		return own
@@ -185,8 +186,8 @@ func (v *view) offer(s *scratch, id string, attributes decision.Row) normal {
 			variance += tuned.shared * t.x * t.x * k.variance
 		}
 	}
-	if own != nil && own.terms != nil {
-		more, wider := v.scoreTerms(s, own.terms, attributes)
+	if own != nil && own.first != nil {
+		more, wider := v.scoreTerms(s, own, attributes)
 		z, variance = z+more, variance+wider
 	}
 	return normal{z, v.alpha * math.Sqrt(variance)}
@@ -304,10 +305,10 @@ func (v *view) explain(s *scratch, req *learn.Request, res *learn.Result) {
 		constant := float64(r.cells[0].w)
 		if r.terms != nil {
 			constant += float64(r.terms.cells[0].w)
-			s.terms, _ = v.traits.terms(req.Offer, s.terms[:0])
+			s.terms = v.traits.terms(r.first, req.Offer, s.terms[:0])
 			for _, f := range s.terms[1:] {
 				if int(f.at) < len(r.terms.cells) {
-					constants[(f.at-1)/2] += float64(r.terms.cells[f.at].w) * f.x
+					constants[(f.at-1)/termKinds] += float64(r.terms.cells[f.at].w) * f.x
 				}
 			}
 		}

@@ -32,7 +32,6 @@ type Observe struct {
 type Rules struct {
 	Bounded      bool // command.LevelBounded
 	OfferNumbers bool // command.LevelOfferNumbers
-	UsualCodes   bool // command.LevelUsualCodes
 	Terms        bool // command.LevelTerms
 }
 

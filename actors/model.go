@@ -253,9 +253,6 @@ func (a *modelActor) follow(r Rules) {
 		l.SetOfferNumbers(r.OfferNumbers)
 		l.SetTerms(r.Terms)
 	}
-	if l, ok := a.learner.(interface{ SetUsualCodes(bool) }); ok {
-		l.SetUsualCodes(r.UsualCodes)
-	}
 }
 
 // wasOpen reports whether an outcome's decision was open when a training ended. The training took

@@ -433,35 +433,3 @@ func TestNumbersOfOffersFollowTheLevel(t *testing.T) {
 		check("a replay")
 	}
 }
-
-// Older builds take a price of 199 next to 9 to 15 for a code of "unknown".
-func TestAFarPriceCountsFromItsLevel(t *testing.T) {
-	price := func(x float64) decision.Row { return decision.Row{{Name: "price", Kind: decision.Number, Num: x}} }
-	random := rand.New(rand.NewPCG(1, 2))
-	var outcomes []decision.Outcome
-	for i := range uint32(10_000) {
-		x, rate, class := float64(9+3*random.IntN(3)), 0.05, decision.Negative
-		if random.Float64() < 0.12 {
-			x, rate = 199, 0.5
-		}
-		if random.Float64() < rate {
-			class = decision.Positive
-		}
-		o := outcome("a", class, i)
-		o.Attributes = price(x)
-		outcomes = append(outcomes, o)
-	}
-	s := newSystem(t, nil)
-	for _, reached := range []bool{false, true} {
-		m := spawn(t, s, Initial{ID: "m", Spec: &learn.Spec{Type: decision.OnlineLearner}, Evidence: evidence.DefaultConfig(), Index: 1})
-		await(t, func(p *Pending) {
-			m.Send(&Observe{Index: 2, Outcomes: outcomes, Rules: Rules{UsualCodes: reached}, Pending: p})
-		})
-		var r learn.Result
-		m.Published().View.Score(&learn.Request{Row: price(199)}, &r)
-		t.Logf("level reached %t: %.3f", reached, r.Score)
-		if right := r.Score > 0.42 && r.Score < 0.58; right != reached {
-			t.Errorf("level reached %t: got %.3f at a rate of 0.5", reached, r.Score)
-		}
-	}
-}

@@ -136,9 +136,6 @@ const LevelOfferNumbers = 15
 // LevelSets is the level from which a logistic regression crosses sets with the offer.
 const LevelSets = 17
 
-// LevelUsualCodes is the level from which an online learner takes a far value as missing only if it looks like a code.
-const LevelUsualCodes = 21
-
 // LevelTerms is the level from which a contextual bandit learns what an offer's changing attributes do for that offer.
 const LevelTerms = 21
 

@@ -54,7 +54,7 @@ const (
 func FindBounds(sample []float64, margin float64) Bounds { return findBounds(sample, margin, false) }
 
 // FindBoundsWithUsualCodes is FindBounds where a code must also look like one: 199 among small prices
-// is a price.
+// is a price. A learner that runs on every node cannot change to it without a new level of the log.
 func FindBoundsWithUsualCodes(sample []float64, margin float64) Bounds {
 	return findBounds(sample, margin, true)
 }
@@ -78,6 +78,17 @@ func (b *Bounds) CodeWarnings(field string, sample []float64) []string {
 	slices.Sort(missing)
 	return []string{fmt.Sprintf("%.64s often has the value %v, far from its others; it counts as missing, like a code for \"unknown\"; "+
 		"if it is a real value, the scores for it are wrong: send the field as a text; if not, send null", field, missing[len(missing)/2])}
+}
+
+// FarWarnings names a value that repeats far from the others and is within the bounds: it becomes the field's scale.
+func (b *Bounds) FarWarnings(field string, sample []float64) []string {
+	near := FindBounds(slices.Clone(sample), 0)
+	for _, x := range sample {
+		if _, ok := near.Take(x); !ok && x >= b.Low && x <= b.High {
+			return []string{fmt.Sprintf("%.64s often has the value %v, far from its others; the model hardly tells these apart: send the field as a text", field, x)}
+		}
+	}
+	return nil
 }
 
 // MaxCodeWarnings is how many of them a training returns.

@@ -92,7 +92,7 @@ func TestAFrequentFarValueIsACodeOnlyIfItLooksLikeOne(t *testing.T) {
 		if v, ok := b.Take(far); ok == isCode || ok && v != far {
 			t.Errorf("%v counts as %v, %v", far, v, ok)
 		}
-		if got := b.CodeWarnings("price", values); (len(got) == 1) != isCode {
+		if got := b.CodeWarnings("price", values); (len(got) == 1) != isCode || len(got)+len(b.FarWarnings("price", values)) != 1 {
 			t.Errorf("%v: got the warnings %q", far, got)
 		}
 	}

@@ -93,7 +93,8 @@ func (t *training) read(ctx context.Context, spec *learn.Spec, src learn.Source)
 	t.d = newDesign(p, &t.cfg.crosses, t.opts.PlainSets)
 	for i := range t.d.columns {
 		if c := &t.d.columns[i]; c.numeric && len(t.warnings) < encode.MaxCodeWarnings {
-			t.warnings = append(t.warnings, c.bounds.CodeWarnings(c.name, p.fields[c.name].sample.Values)...)
+			sample := p.fields[c.name].sample.Values
+			t.warnings = append(append(t.warnings, c.bounds.CodeWarnings(c.name, sample)...), c.bounds.FarWarnings(c.name, sample)...)
 		}
 	}
 	// Half a row more of each class keeps the log-odds finite in a part without

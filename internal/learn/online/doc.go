@@ -15,7 +15,7 @@
 // x = (value − mean)/deviation within ±8, mean and variance running over the
 // values seen (West 1979, the weighted form of Welford's method) that are within
 // the bounds of a sample of them: beyond, an outlier counts at most ±4 and a value
-// that repeats and looks like a code for "unknown" is missing (encode.Bounds). Each category
+// that repeats, a code for "unknown", is missing (encode.FindBounds). Each category
 // and each member of a set is a feature with x = 1. What a field is, its first
 // value decides: after a number, its texts are missing; after a text, its numbers
 // are categories of their shortest decimal text. In a training most rows decide.

@@ -18,8 +18,6 @@ type learner struct {
 	inputs *encode.Inputs
 	kinds  map[string]kind // in a training, of the fields with both numbers and texts
 
-	anyCodes bool // see SetUsualCodes
-
 	normalize   bool      // of this state
 	from        optimizer // that the state was read from
 	bias        *feature
@@ -38,9 +36,6 @@ type learner struct {
 	active   []active   // of the outcome being learned
 	buckets  []uint32   // of crosses, likewise
 }
-
-// SetUsualCodes with false has the learner take every far value that repeats as missing, as older builds do.
-func (l *learner) SetUsualCodes(usual bool) { l.anyCodes = !usual }
 
 // active is a feature of the outcome being learned, with its x.
 type active struct {
@@ -327,7 +322,7 @@ func (l *learner) take(f *field, v *decision.Field, weight float64) (*feature, f
 		return ft, x
 	}
 	if f.learns && weight != known {
-		ft.take(x, weight, l.anyCodes)
+		ft.take(x, weight)
 	}
 	p := ft.now()
 	x, ok := p.standardised(x)

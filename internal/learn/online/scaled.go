@@ -21,11 +21,11 @@ func newScaled() *scaled {
 }
 
 // take takes in a value; one beyond the bounds does not move the moments.
-func (s *scaled) take(x, weight float64, anyCodes bool) {
+func (s *scaled) take(x, weight float64) {
 	const renewEvery = 8 // values of the sample
 	x = min(max(x, -largest), largest)
 	if s.sample.Add(x) && len(s.sample.Values)%renewEvery == 0 {
-		s.renew(weight, anyCodes)
+		s.renew(weight)
 	}
 	if v, _ := s.bounds.Take(x); v == x {
 		s.add(x, weight)
@@ -34,13 +34,9 @@ func (s *scaled) take(x, weight float64, anyCodes bool) {
 
 // renew finds the bounds again. Moments that do not go with them, as after an
 // outlier among the first values, start again from the sample.
-func (s *scaled) renew(weight float64, anyCodes bool) {
+func (s *scaled) renew(weight float64) {
 	var sorted [sampled]float64
-	if sample := sorted[:copy(sorted[:], s.sample.Values)]; anyCodes {
-		s.bounds = encode.FindBounds(sample, margin)
-	} else {
-		s.bounds = encode.FindBoundsWithUsualCodes(sample, margin)
-	}
+	s.bounds = encode.FindBounds(sorted[:copy(sorted[:], s.sample.Values)], margin)
 	if b := &s.bounds; s.seen == 0 || s.mean >= b.Low && s.mean <= b.High && math.Sqrt(s.m2/s.seen) <= b.High-b.Low {
 		return
 	}

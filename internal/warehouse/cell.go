@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 )
 
@@ -50,6 +51,11 @@ func (c *Cell) String() string {
 
 // empty: there is no value. A file of text cannot separate no value from no text.
 func (c *Cell) empty() bool { return c.Type == Null || c.Type == Text && len(c.Text) == 0 }
+
+// noID is empty for a column of ids. MySQL, R and others write these texts for null. As a level, NA may be a region.
+func (c *Cell) noID() bool {
+	return c.empty() || slices.ContainsFunc([]string{`\N`, "NA", "NULL", "null", "NaN", "nan", "None"}, c.is)
+}
 
 // appendText appends the value as text; times have none.
 func (c *Cell) appendText(b []byte) []byte {

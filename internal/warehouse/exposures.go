@@ -104,7 +104,7 @@ func (c *common) foreign(cell *Cell, name string) bool {
 }
 
 func (c *common) key(row []Cell) uint64 {
-	if c.idempotency < 0 {
+	if c.idempotency < 0 || row[c.idempotency].noID() {
 		return 0
 	}
 	return attribution.KeyOf(string(row[c.idempotency].appendText(nil)))

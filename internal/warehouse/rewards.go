@@ -28,7 +28,7 @@ func NewRewards(r *Request, m *Mapping, what string, columns []string) (Rows[att
 func (x *rewards) Read(row []Cell) (visitor []byte, e attribution.Reward, ok bool, err error) {
 	x.rows++
 	if x.optimization >= 0 {
-		if c := &row[x.optimization]; !c.empty() && x.foreign(c, x.request.Optimization) {
+		if c := &row[x.optimization]; !c.noID() && x.foreign(c, x.request.Optimization) {
 			return nil, e, false, nil
 		}
 	}

@@ -58,6 +58,15 @@ const (
 	boughtAtNoon = "anonymous_id,timestamp,name,value\nu,2026-03-02 12:00,order,5\n"
 )
 
+func TestTextsForNullAreNoIDs(t *testing.T) {
+	for _, null := range []string{"", `\N`, "NA", "NULL"} {
+		row := fmt.Sprintf("u,2026-03-02 12:00,5,%s,%[1]s\n", null)
+		if got, err := reading(t, shownAtTen, "anonymous_id,timestamp,value,idempotency_key,optimization_id\n"+row+row); err != nil || got.Credited != 2 {
+			t.Errorf("%q: got %+v, %v; want both rewards", null, got, err)
+		}
+	}
+}
+
 func TestEveryRewardIsAccountedFor(t *testing.T) {
 	got, err := reading(t, shownAtTen+"old,2025-01-01 10:00,a,m\n", `anonymous_id,timestamp,name,value,idempotency_key
 a,2026-03-02 12:00,order,5,

@@ -215,7 +215,7 @@ type DaysOfVariant struct {
 	OtherMean float64 `json:"otherMean,omitempty"`
 }
 
-// LateAnswers came after the reward windows of their decisions. They are not among the samples.
+// LateAnswers came after the reward windows of their decisions, or are yeses after a no. They are not among the samples.
 type LateAnswers struct {
 	// Answers would have been the labels of their decisions. A no is left out where silence counted as one.
 	Answers   uint64 `json:"answers"`

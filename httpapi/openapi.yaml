@@ -7082,7 +7082,7 @@ components:
       required: [converged, because, offerId, probabilityBest, rate, lower, upper, expectedLoss, lossBound, evidence]
       properties:
         converged: {type: boolean}
-        because: {type: string, enum: [best, little_to_lose, undecided, little_evidence]}
+        because: {type: string, enum: [best, little_to_lose, undecided, little_evidence, outdated]}
         offerId: {type: string, description: the arm with the greatest mean rate}
         probabilityBest: {type: number, format: double, minimum: 0, maximum: 1}
         rate: {type: number, format: double}
@@ -7101,7 +7101,7 @@ components:
         entropy: {type: number, format: double}
         offerId: {type: string}
         share: {type: number, format: double}
-        cause: {type: string, enum: [one_offer_requested, adapted, reset, paused, prior, converged, epsilon, unexplained]}
+        cause: {type: string, enum: [one_offer_requested, adapted, reset, paused, prior, converged, epsilon, unexplained, outdated]}
         message: {type: string}
     BanditHealth:
       type: object
@@ -7340,7 +7340,7 @@ components:
         otherMean: {type: number, format: double, description: the same on the other days}
     LateAnswers:
       type: object
-      description: "answers that came after the reward windows of their decisions, and are not among the samples; absent unless some variant has one"
+      description: "answers that came after the reward windows of their decisions, and yeses after a no to their decision; they are not among the samples; absent unless some variant has one"
       required: [answers, positives, value, rate, mean, warning]
       properties:
         answers: {type: integer, format: int64, description: "those that would have been the label of their decision; a no is left out where silence counted as one"}

@@ -249,10 +249,10 @@ func printLate(w io.Writer, variants []api.VariantResult) error {
 	if rows == nil {
 		return nil
 	}
-	fmt.Fprintln(w, "\nanswers after the reward window, which are not in the figures above:")
+	fmt.Fprintln(w, "\nanswers after the reward window or after a no, which are not in the figures above:")
 	err := printTable(w, []string{"VARIANT", "POSITIVES", "VALUE", "RATE WITH THEM", "MEAN VALUE WITH THEM"}, rows)
 	if slices.ContainsFunc(variants, func(v api.VariantResult) bool { return v.InDoubt() }) {
-		fmt.Fprintln(w, "they COULD CHANGE the verdict: make the reward window longer, and start a new experiment")
+		fmt.Fprintln(w, "they COULD CHANGE the verdict: make the reward window longer, or report closed offers of a page as neutral, and start a new experiment")
 	}
 	return err
 }

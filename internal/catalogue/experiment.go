@@ -476,6 +476,7 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 		return
 	}
 	money := c.mayBeMoney(o) && (o.Joined || !o.Answered()) // CountLate has the others
+	afterNo := c.settings.Level >= levelAfterNo && o.Class == decision.Positive && o.FollowsNoes()
 	decided, known := o.DecidedAt()
 	switch {
 	case known:
@@ -489,13 +490,16 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 			continue
 		}
 		x.clientIDs = x.clientIDs || o.Decided != 0 && c.settings.Level >= levelLate && x.Uses(o.ModelID)
-		if !labels && !earns && !money || x.forgot(o) {
+		if !labels && !earns && !money && !afterNo || x.forgot(o) {
 			continue
 		}
 		if i, hash := x.placeOf(o, c.settings.Level); i >= 0 && x.began(decided, now, c.settings.Level) && x.recount.counts(hash, decided, known, window) {
 			tally := x.tallyOf(i, o, c.settings.Level)
 			if labels {
 				tally.Add(hash, o.Class == decision.Positive, int64(decided), int64(window), int64(now))
+			}
+			if afterNo {
+				tally.AddLate(hash, experiment.Late{Label: true, Positive: true, Silent: true})
 			}
 			value := 0.0
 			if earns {
@@ -513,6 +517,9 @@ func (c *Catalogue) CountOutcome(tenantID string, o *decision.Outcome, window, n
 
 // levelValueDays is the level of the log from which experiments have their values by day.
 const levelValueDays = 21
+
+// levelAfterNo is the level from which a yes after a no of its decision, as on a page, is a late answer.
+const levelAfterNo = 21
 
 // levelClock is the level of the log from which a start in the future does not stop the counting.
 const levelClock = 16

@@ -288,6 +288,11 @@ func (o *Outcome) Means(family string) bool {
 // was recorded.
 func (o *Outcome) Answered() bool { return slices.ContainsFunc(o.Earlier, OutcomeKind.Answers) }
 
+// FollowsNoes reports whether the decision had answers, and all were noes of the customer.
+func (o *Outcome) FollowsNoes() bool {
+	return o.Answered() && !slices.ContainsFunc(o.Earlier, func(k OutcomeKind) bool { return k.Class == Positive || k.Type == NoResponse })
+}
+
 // Follows reports whether an earlier outcome of the decision had one of the types.
 func (o *Outcome) Follows(types []string) bool {
 	return slices.ContainsFunc(o.Earlier, func(k OutcomeKind) bool { return slices.Contains(types, k.Type) })

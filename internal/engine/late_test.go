@@ -83,3 +83,20 @@ func TestAForgottenDecisionIsNoSample(t *testing.T) {
 	accept(earlier, "", 2)
 	accept("imported", "import", 3)
 }
+
+func TestAYesAfterANoIsALateAnswer(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, quick)
+	s := newShop(n)
+	x := n.experiment(definition("e", "active", s.decider, 100, s.learner, 0))
+	var ids []string
+	for _, customer := range []string{"c1", "c2", "c3"} {
+		a := n.answer(scoring.Request{Family: "f", CustomerID: customer, At: now(), Offers: []scoring.Offer{{ID: "a"}, {ID: "b"}}})
+		ids = append(ids, strings.Clone(a.DecisionID))
+	}
+	s.report(ids, "dismiss", "a")
+	s.report(ids[:2], "accept", "b", "b")
+	if v := n.resultsAt(x.ID, now()+2*oneHour).Variants[0]; v.Samples != 3 || v.Positives != 0 || v.Late == nil || v.Late.Positives != 2 {
+		t.Errorf("got %+v with %+v, want three noes and two late yeses", v, v.Late)
+	}
+}

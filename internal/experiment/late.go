@@ -15,7 +15,7 @@ import (
 type Late struct {
 	Label     bool // within the window it would have been the label of its decision
 	Positive  bool
-	Silent    bool // the decision is a sample already, by its silence
+	Silent    bool // the decision is a sample already, by its silence or a no
 	Value     float64
 	Uncounted float64 // see AddUncounted
 }

@@ -107,7 +107,7 @@ func verdictHolds(h holds, r *Results, v *VariantResult) holds {
 	case v.ExcessWarning:
 		return h.and("heavy_customers", "the variant that leads is behind if the most frequent customers count in full; if they are no robots, decide by the results by day, which have them")
 	case v.InDoubt():
-		return h.and("late_answers", "late answers could change the verdict; make the reward window longer, and start a new experiment")
+		return h.and("late_answers", "late answers could change the verdict; make the reward window longer, or report closed offers of a page as neutral, and start a new experiment")
 	case v.DaysWarning != nil:
 		return h.and("days", "some days put the verdict in doubt; check that the answers of all variants arrive")
 	case v.EarlyUntil != 0:

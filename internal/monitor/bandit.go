@@ -34,6 +34,8 @@ type Policy struct {
 	// PerCustomer: what is best depends on the customer. Then no arm is the best of all,
 	// and that one gets nearly all decisions can be right.
 	PerCustomer bool
+	// Weighted: its outcomes have weights, so what it believes is no share of its responses.
+	Weighted bool
 }
 
 // The reasons of a verdict.
@@ -42,6 +44,7 @@ const (
 	BecauseLittleToLose = "little_to_lose"  // choosing the leader loses no more than the bound
 	BecauseUndecided    = "undecided"       // neither
 	BecauseEvidence     = "little_evidence" // the leader has fewer than 100 outcomes
+	BecauseOutdated     = "outdated"        // the week had far fewer yeses than it believes
 )
 
 // The bounds of a verdict: one on the probability, as Scott ends a test with, and one on the
@@ -62,6 +65,7 @@ const (
 	CausePaused       = "paused"
 	CausePrior        = "prior"
 	CauseConverged    = "converged"
+	CauseOutdated     = "outdated"
 	CauseEpsilon      = "epsilon"
 	CauseUnexplained  = "unexplained"
 )
@@ -79,7 +83,7 @@ func (l *Life) Bandit(p *Policy, now decision.Time) *Bandit {
 	c, places := p.compare(week)
 	b := &Bandit{
 		Allocation: allocate(week, l.eligible(today, len(p.Known))), Days: []Allocation{}, Arms: []Arm{},
-		Verdict: p.verdict(c),
+		Verdict: l.checked(p, p.verdict(c), week, today),
 	}
 	for _, d := range slices.Backward(l.upTo(today)) {
 		if len(d.Arms) > 0 && d.Date > today-ArmDays {
@@ -181,6 +185,32 @@ func (p *Policy) verdict(c thompson.Comparison) *Verdict {
 	return v
 }
 
+// outdatedShare is the part of the believed rate that the week's rate must surely be below.
+const outdatedShare = 0.7
+
+// checked takes back a verdict that the week contradicts: beliefs have all outcomes since the start.
+func (l *Life) checked(p *Policy, v *Verdict, week []ArmCount, today Date) *Verdict {
+	if v == nil || !v.Converged || p.Weighted {
+		return v
+	}
+	var served, believed, responses, positives float64
+	for i := range week {
+		if n := float64(week[i].served()); week[i].OfferID != "" {
+			b := p.Belief(week[i].OfferID)
+			served, believed = served+n, believed+n*b.Alpha/(b.Alpha+b.Beta)
+		}
+	}
+	for _, d := range l.upTo(today) {
+		if d.Date > today-weekDays {
+			responses, positives = responses+float64(d.Responses), positives+float64(d.Positives)
+		}
+	}
+	if _, upper := learn.Wilson(positives, responses); responses >= leastEvidence && upper*served < outdatedShare*believed {
+		v.Because, v.Converged = BecauseOutdated, false
+	}
+	return v
+}
+
 // collapse says why the allocation has collapsed; nil when it has not.
 func (l *Life) collapse(p *Policy, v *Verdict, today Date, now decision.Time) *Collapse {
 	a, broken := l.collapsed(today, len(p.Known))
@@ -232,6 +262,9 @@ func (l *Life) cause(p *Policy, v *Verdict, a *Allocation, now decision.Time) (c
 	if v != nil && v.Converged {
 		return CauseConverged, fmt.Sprintf("the evidence agrees: offer %q is the best with a probability of %.3f", v.OfferID, v.ProbabilityBest)
 	}
+	if v != nil && v.Because == BecauseOutdated {
+		return CauseOutdated, fmt.Sprintf("it believes in a rate of %.4f for offer %q, and the last week had far fewer yeses; if none get lost, reset that offer", v.Rate, v.OfferID)
+	}
 	if p.Epsilon != nil && *p.Epsilon < littleEpsilon {
 		return CauseEpsilon, fmt.Sprintf("ε is down to %.4f: one decision in %.0f explores", *p.Epsilon, 1/max(*p.Epsilon, 1e-6))
 	}
@@ -273,14 +306,14 @@ func (l *Life) BanditAlerts(model string, p *Policy, now decision.Time) []Alert 
 	all := slices.DeleteFunc(l.Alerts(model, now), func(a Alert) bool { return a.Name == RuleAUC || a.Name == RuleScorePSI })
 	today := DateOf(now)
 	week := l.arms(today-weekDays+1, today+1)
-	v := p.converged(week)
+	v := l.checked(p, p.converged(week), week, today)
 	if c := l.collapse(p, v, today, now); c != nil && c.Cause != CauseConverged {
 		all = append(all, Alert{
 			ModelID: model, Rule: rule(RuleCollapsed), Since: c.Since, Value: c.Entropy,
 			Message: fmt.Sprintf("on %s, %.0f %% of the decisions fell on offer %q; likely cause: %s", c.Date, 100*c.Share, c.OfferID, c.Message),
 		})
 	}
-	if v != nil && allocate(week, 0).Served > 0 {
+	if v != nil && v.Converged && allocate(week, 0).Served > 0 {
 		message := fmt.Sprintf("offer %q is the best with a probability of %.3f, at a rate of %.4f (%.4f to %.4f)", v.OfferID, v.ProbabilityBest, v.Rate, v.Lower, v.Upper)
 		if v.Because == BecauseLittleToLose {
 			message = fmt.Sprintf("there is little to lose: choosing offer %q alone costs %.6f of a rate of %.4f, on average over what is believed", v.OfferID, v.ExpectedLoss, v.Rate)

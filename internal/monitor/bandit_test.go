@@ -354,3 +354,16 @@ func TestACollapseNamesTheDayOfItsShare(t *testing.T) {
 		t.Errorf("got %+v, want an alert that begins with %q", got, want)
 	}
 }
+
+func TestABeliefThatTheWeekContradicts(t *testing.T) {
+	for yeses, want := range map[uint64]string{50: BecauseOutdated, 150: BecauseBest, 210: BecauseBest} {
+		l, p := &Life{}, policy(4200, 15_800, 300, 1700)
+		for ago := Date(3); ago > 0; ago-- {
+			l.Days = append(l.Days, &Day{Date: DateOf(noon) - ago, Responses: 1000, Positives: yeses, Arms: []ArmCount{{"a", 1000, 0}, {"b", 0, 0}}})
+		}
+		alerts := slices.DeleteFunc(l.BanditAlerts("m", p, noon), func(a Alert) bool { return !strings.HasPrefix(a.Name, "bandit_") })
+		if got := l.Bandit(p, noon).Verdict.Because; got != want || len(alerts) != 1 || (alerts[0].Name == RuleCollapsed) != (want == BecauseOutdated) {
+			t.Errorf("%d yeses of 1000: got %q and %+v, want %q", yeses, got, alerts, want)
+		}
+	}
+}

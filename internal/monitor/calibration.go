@@ -26,14 +26,9 @@ const (
 // bandits are draws, and those of scorecards and endpoints can be anything. Weights of outcomes
 // shift scores on purpose.
 func GivesProbabilities(spec *learn.Spec) bool {
-	for _, w := range spec.OutcomeWeights {
-		if w != 0 && w != 1 && w != -1 {
-			return false
-		}
-	}
 	switch spec.Type {
 	case decision.Bayesian, decision.LogisticRegression, decision.GradientBoosted, decision.OnlineLearner, decision.NeuralCF:
-		return true
+		return !Weighted(spec)
 	}
 	return false
 }
@@ -129,4 +124,14 @@ func (p *period) off(factor float64) int {
 		return 1
 	}
 	return 0
+}
+
+// Weighted reports whether some outcomes count more than others for a model.
+func Weighted(spec *learn.Spec) bool {
+	for _, w := range spec.OutcomeWeights {
+		if w != 0 && w != 1 && w != -1 {
+			return true
+		}
+	}
+	return false
 }

@@ -24,10 +24,8 @@ func furtherYes(o *decision.Outcome, level uint8) bool {
 		o.Before.Impressions > 0 && o.Before.Negatives == 0 && (o.Before.Positives == 0 || followsNoes(o, level))
 }
 
-// followsNoes reports whether the decision had answers, and all were noes of the customer.
 func followsNoes(o *decision.Outcome, level uint8) bool {
-	return level >= levelAfterNo && o.Answered() && !follows(o, decision.NoResponse) &&
-		!slices.ContainsFunc(o.Earlier, func(k decision.OutcomeKind) bool { return k.Class == decision.Positive })
+	return level >= levelAfterNo && o.FollowsNoes()
 }
 
 func follows(o *decision.Outcome, outcomeType string) bool {

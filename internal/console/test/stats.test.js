@@ -451,6 +451,14 @@ test("lost impressions are found where some customers say no", (t) => {
   assert.ok(got.none === 0 && got.two >= 180 && got.four === 200 && got.noesInstead <= 10 && got.mailing <= 10);
 });
 
+test("an offer does not win after another has taken its place", (t) => {
+  const random = generator(21), wins = (days) => Array.from({ length: 100 }).filter(() =>
+    shown(tenant(random, (id, ago) => ({ web: [600, id === "C" ? 0.21 : (id === "A") === ago < days ? 0.17 : 0.3] }))).named === "A").length;
+  const got = { swapped: wins(2), steady: wins(0) };
+  t.diagnostic(JSON.stringify(got));
+  assert.deepEqual(got, { swapped: 0, steady: 100 });
+});
+
 test("an offer does not win because a better one had an outage", () => {
   const random = generator(19), rates = { A: 0.16, B: 0.125, C: 0.08, D: 0.08, E: 0.08, F: 0.08 };
   const wins = (offer, lost) => Array.from({ length: 100 }).filter(() =>

@@ -17,7 +17,7 @@ func policyOf(mr *machine.Model, now decision.Time) *monitor.Policy {
 	if p.Fault != nil {
 		return nil
 	}
-	policy := &monitor.Policy{Adapted: p.Evidence.Mode() != evidence.Off}
+	policy := &monitor.Policy{Adapted: p.Evidence.Mode() != evidence.Off, Weighted: p.Spec != nil && monitor.Weighted(p.Spec)}
 	switch view := p.View.(type) {
 	case learn.BeliefView:
 		policy.Known, policy.Belief = view.Arms(), view.Belief

@@ -85,6 +85,7 @@ function state(m: any, monitoring: any, loss?: string): string {
   const broken = monitoring.alerts.filter((a: any) => !a.closing), alert = worst(broken.filter(due));
   if (alert && alert.severity !== "info") return `${m.name} needs attention`;
   if (broken.some((a: any) => a.severity !== "info")) return `${m.name} has a snoozed alert`;
+  if (monitoring.bandit?.verdict?.because === "outdated") return `${m.name} gets far fewer yeses than it believes`;
   if (m.metrics?.warnings?.length) return `${m.name} has a warning from its training`;
   if (!monitoring.total.responses) return `${m.name} has no answers to be judged by`;
   if (monitoring.total.auc === 0.5 && monitoring.total.calibration.length === 1) return `${m.name} gives everybody about the same score`;
@@ -109,6 +110,7 @@ function promise(bins: any[]): string {
 
 const because: Record<string, string> = {
   best: "is best", little_to_lose: "is as good as any", undecided: "leads, but it is not decided", little_evidence: "leads, on little evidence",
+  outdated: "led in the past, but the last week had far fewer yeses than these figures",
 };
 
 /** Names need not be unique, and alerts have ids: so the id stays. */
@@ -133,7 +135,7 @@ function Arms({ bandit, contextual }: { bandit: any; contextual: boolean }) {
           ))}</tbody>
         </table>
       </Scroll>}
-      {bandit.arms.length > 1 && <p class="quiet">Best means accepted most, by all who got it. The bandit may rightly show another offer: one that is worth more{contextual && ", or that suits the customer better"}.</p>}
+      {bandit.arms.length > 1 && <p class="quiet">Best means accepted most, by all who got it, not only this week. The bandit may rightly show another offer: one that is worth more{contextual && ", or that suits the customer better"}.</p>}
     </section>
   );
 }

@@ -448,6 +448,15 @@ function overtaken(offer: Offer, turn: Week<Offer>): boolean {
   return !!pair && share(pair[0]) < share(pair[1]) && interval(now, z)[0] <= expected(now, comparable(turn.channels ?? []) ? turn.channels! : [], share(turn.total));
 }
 
+/** The same by the offer's own days, channel by channel. If another offer gains what it loses, the share of all shows no turn. */
+function declined(offer: Offer, all: Week<Offer>): boolean {
+  const fallen = (all.ofChannels?.length ? all.ofChannels : (offer.channels?.length ?? 0) > 1 ? [] : [all]).flatMap((report) => report.data.filter((o) => {
+    const found = o.offerId === offer.offerId && o.categoryId === offer.categoryId && change(o.days ?? [], o.previous);
+    return found && found.days && !found.ended && share(found.since) < share(found.before) && interval(found.since)[0] <= share(add(report.days.slice(0, found.days)));
+  }));
+  return 2 * contacts(add(fallen)) > contacts(offer);
+}
+
 /** The `winner` is the first offer that is surely above the average and whose figures are not in doubt. There is none if a `rival`
  *  may be better: else an offer would win because a better one was left out. `last` is the report since yesterday, `turn` that
  *  since the share has changed. Where channels are `unsure`, the same offer must also win if they are as recorded.
@@ -455,7 +464,7 @@ function overtaken(offer: Offer, turn: Week<Offer>): boolean {
 export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: Week<Offer>, unsure = withoutYes(all)): { winner?: T; rival?: T; suits?: T } {
   const base = baseline(all, unsure), z = together(all.pagination.total), fallen = falls(all, last);
   const ranks = new Map(all.data.map((o) => [o, base.rank(o)])), ranked = all.data.filter(contacts).sort((a, b) => ranks.get(b)! - ranks.get(a)!);
-  const doubted = (o: T) => base.without.includes(o) || silent(o, all, last) || fallen.some((f) => f.offer === o) || !!lostNoes(o, o.days ?? [], z) || lifted(o, all).length > 0 || (!!turn && overtaken(o, turn));
+  const doubted = (o: T) => base.without.includes(o) || silent(o, all, last) || fallen.some((f) => f.offer === o) || !!lostNoes(o, o.days ?? [], z) || lifted(o, all).length > 0 || (!!turn && overtaken(o, turn)) || declined(o, all);
   const winner = all.pagination.total > 1 && ranked.find((o) => interval(o, z)[0] > base.of(o) && ranks.get(o)! > 1 && !doubted(o));
   if (!winner || (unsure.length && leader(all, last, turn, []).winner !== winner)) return {};
   const beats = (of: ByChannel) => { const pair = alike(of, winner); return pair ? share(pair[0]) >= share(pair[1]) : contacts(of) > 0; };

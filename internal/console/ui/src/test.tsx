@@ -112,7 +112,7 @@ function Variants({ results, names, champion: now }: Named & { champion?: string
       {withoutValues(results, names) && <p class="quiet">{withoutValues(results, names)}</p>}
       {results.variants.some((v: any) => v.value?.uncounted) && <p class="quiet">Uncounted values are further purchases of one decision, refunds or retries. A verdict must hold with and without them.</p>}
       {degraded(results, names) && <p class="quiet">{degraded(results, names)} Their answers count, and the ranges to the champion are wider for it.</p>}
-      {late && <p class="quiet">Late answers came after the reward window. They are in no other column, and more may still come.</p>}
+      {late && <p class="quiet">Late answers came after the reward window, or after a no to the same page. They are in no other column, and more may still come.</p>}
       {results.variants.some((v: any) => v.excess > 0) && <p class="quiet">Answers are left out where a few customers answer far more often than the others, so that they do not decide the test. The figures by day have all answers.</p>}
       {results.countedSince && <p class="quiet">Counted since {day(results.countedSince)}, when the split was changed.</p>}
       {results.variants.some((v: any) => v.open > 0) && <p class="quiet">Open answers count when the reward windows of their decisions are over: until then nobody knows who will not answer.</p>}

@@ -203,7 +203,7 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   if (doubted.length) {
     return {
       answer: "Not decided: late answers could change the result", decided: false, broken: !over, harmful: lost.length > 0,
-      text: `Answers after the reward window do not count, and they matter for ${list(doubted.map(name))} against the champion.${others(mixed)} Make the window longer, then start a new test.`,
+      text: `Answers after the reward window do not count, and they matter for ${list(doubted.map(name))} against the champion.${others(mixed)} Make the window longer, then start a new test. A yes after a no to the same page is late too: then have closed offers reported as neutral.`,
     };
   }
   if (challengers.some((v: any) => v.earlyUntil)) {

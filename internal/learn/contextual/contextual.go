@@ -81,6 +81,7 @@ type Learner struct {
 	termFeatures          []feature
 	parts                 []part
 	posteriors            []posterior
+	termPrior             []float64
 	dense                 []float64
 }
 
@@ -306,7 +307,8 @@ func (l *Learner) partsOf(ex *learn.Example, c *arms.Cell[offer, rowView]) {
 	if c != nil && c.State.terms != nil {
 		c.State.terms.extend(l.termColumns())
 		l.termFeatures = l.traits.terms(c.State.first, ex.Offer, l.termFeatures[:0])
-		l.parts = append(l.parts, part{c.State.terms, 1, l.termFeatures, termVariances})
+		l.termPrior = termPrior(l.termPrior[:0], c.State.terms, l.termFeatures)
+		l.parts = append(l.parts, part{c.State.terms, 1, l.termFeatures, l.termPrior})
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 const (
 	termSwitched = iota // it is set and was not, or the other way round; 0, false and null are not set
 	termRank            // the difference of the normal scores
-	termRatio           // about 3·ln of the ratio, up to twice or half
+	termRatio           // about 3·ln of the ratio; it levels off at ±6
 	termKinds
 )
 
@@ -24,6 +24,29 @@ const maxTerms = 16
 
 // termVariances is the prior of a row of terms.
 var termVariances = append([]float64{0.2}, slices.Repeat([]float64{termSwitched: 1, termRank: 0.1, termRatio: 1}, maxTerms)...)
+
+// Many attributes, or those that change widely, must not cost more than one promotion to learn. So the
+// prior variance of all terms together is bounded, in log-odds: for the usual ones, and for new ones.
+const usualVariance, newVariance = 0.1, 1.5
+
+// termPrior appends the prior variances of a row of terms. x are the features of an outcome, or nil.
+func termPrior(dst []float64, r *row, x []feature) []float64 {
+	var usual, now float64
+	n := max(r.n, 1e-9)
+	for j := 1; j < len(r.w); j++ {
+		mean := r.c[j] / n
+		usual += float64(termVariances[j] * max(r.q[j]/n-float64(mean*mean), 0))
+	}
+	for _, f := range x[min(len(x), 1):] {
+		d := f.x - r.c[f.at]/n
+		now += float64(termVariances[f.at] * d * d)
+	}
+	dst = append(dst, termVariances[0])
+	for _, v := range termVariances[1:] {
+		dst = append(dst, v/max(usual/usualVariance, now/newVariance, 1))
+	}
+	return dst
+}
 
 // firstTerms are those of an offer's first outcome. Views share them, so they are replaced and not changed.
 type firstTerms struct {
@@ -67,7 +90,7 @@ func (e *encoder) terms(first *firstTerms, attributes decision.Row, dst []featur
 		}
 		size := max(math.Abs(x), math.Abs(was)) // so that no sum overflows
 		a, b := x/size, was/size
-		dst = append(dst, feature{at + termRatio, min(max(float64(6*(a-b))/(math.Abs(a)+math.Abs(b)), -2), 2)})
+		dst = append(dst, feature{at + termRatio, float64(6*(a-b)) / (math.Abs(a) + math.Abs(b))})
 		if len(in.knots) > 0 {
 			dst = append(dst, feature{at + termRank, normalScore(rank(in.knots, x)) - normalScore(rank(in.knots, was))})
 		}
@@ -133,5 +156,6 @@ func (v *view) scoreTerms(s *scratch, own *rowView, attributes decision.Row) (z,
 	for i, f := range s.terms {
 		x[i] = short{f.at, float32(f.x)}
 	}
-	return own.terms.score(x[:len(s.terms)], termVariances)
+	z, variance = own.terms.score(x[:len(s.terms)], termVariances)
+	return z, min(variance, newVariance)
 }

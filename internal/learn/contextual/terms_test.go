@@ -173,3 +173,38 @@ func TestPricesThatChange(t *testing.T) {
 		}
 	}
 }
+
+// Six offers, three segments, 4000 decisions. Each offer has numbers that change and mean nothing.
+func TestNumbersOfOffersThatMeanNothing(t *testing.T) {
+	const runs = 20
+	for _, numbers := range []int{1, 3, 12} {
+		var way [2]float64
+		for run := range 2 * runs {
+			l, rng := newLearner(&learn.Spec{}, new(decision.Problems)), rand.New(rand.NewPCG(uint64(run/2), 1))
+			l.SetTerms(run%2 == 1)
+			req := learn.RankRequest{Rand: rng}
+			for k := range 6 {
+				req.Offers = append(req.Offers, learn.Candidate{ID: string(rune('a' + k)), Value: 1, Attributes: make(decision.Row, numbers)})
+			}
+			for range 4000 {
+				segment := rng.IntN(3) // likes the offer with its number
+				req.Row = decision.Row{{Name: "segment", Kind: decision.Text, Text: "xyz"[segment:]}}
+				for _, o := range req.Offers {
+					for i := range o.Attributes {
+						o.Attributes[i] = decision.Field{Name: "abcdefghijkl"[i:], Kind: decision.Number, Num: 1 + 99*rng.Float64()}
+					}
+				}
+				k, rate := firstOf(req.Offers, l.Publish().(learn.RankView).Rank(&req, nil)), 0.1
+				if k == segment {
+					rate = 0.22
+				}
+				l.Observe(&learn.Example{Row: req.Row, OfferID: req.Offers[k].ID, Offer: req.Offers[k].Attributes, Positive: rng.Float64() < rate, Weight: 1})
+				way[run%2] += (rate - 0.12) / 0.1 / 4000 / runs
+			}
+		}
+		t.Logf("%d numbers: %.2f of the way without terms, %.2f with them", numbers, way[0], way[1])
+		if way[1] < way[0]-0.06 {
+			t.Errorf("%d numbers: got %.2f of the way, and %.2f without terms", numbers, way[1], way[0])
+		}
+	}
+}

@@ -72,7 +72,8 @@ func (l *Learner) Publish() learn.View {
 	l.offers.Publish(func(o *offer) *rowView {
 		own := l.render(&o.row, l.prior.variance[groupOffer])
 		if own.first = o.first; o.terms != nil {
-			own.terms = l.render(o.terms, termVariances)
+			l.termPrior = termPrior(l.termPrior[:0], o.terms, nil)
+			own.terms = l.render(o.terms, l.termPrior)
 		}
 		return own
 	})

@@ -53,7 +53,7 @@ func (s *Server) answerScore(rq *request) error {
 	return nil
 }
 
-// inTurnIfLarge calls handle, which scores. If that takes more than keepBytes, or long to explain, it starts again in a turn.
+// inTurnIfLarge calls handle, which scores. If that takes more than keepBytes, or long, it starts again in a turn.
 func (rq *request) inTurnIfLarge(handle handler) error {
 	rq.score.request.MaxExplained = keepBytes
 	if err := handle(rq); !errors.Is(err, scoring.ErrAnswerTooLarge) {
@@ -149,11 +149,8 @@ func (s *Server) rank(rq *request) (err error) {
 	if err := rq.offerSetBody(); err != nil {
 		return err
 	}
-	switch req := &rq.score.request; {
-	case !req.Explain:
-		return s.answerRanking(rq)
-	case len(req.Offers) <= fewExplained:
-		return rq.inTurnIfLarge(s.answerRanking)
+	if req := &rq.score.request; !req.Explain || len(req.Offers) <= fewExplained {
+		return rq.inTurnIfLarge(func(rq *request) error { return rq.server.answerRanking(rq) })
 	}
 	return rq.inTurn(s.turns, s.answerRanking)
 }

@@ -182,7 +182,9 @@ func (s *Server) evaluateFamily(rq *request, family string) error {
 	var offer string
 	var propensity float64
 	if len(req.Offers) > 0 {
-		if err := s.engine.Rank(rq.ctx, req, a); err != nil {
+		if err := rq.inTurnIfLarge(func(rq *request) error {
+			return rq.server.engine.Rank(rq.ctx, &rq.score.request, &rq.score.answer)
+		}); err != nil {
 			return err
 		}
 		best := &a.Ranked[0]

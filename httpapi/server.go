@@ -59,6 +59,7 @@ type Server struct {
 	stateTurns   *turns
 	rebuildTurns *turns
 	reportTurns  *turns
+	ingestTurns  *turns
 	serialTurns  *turns
 	turns        *turns
 	tls          *tls.Config         // nil: none
@@ -164,7 +165,8 @@ func newServer(cfg Config, g gate, log zerolog.Logger, reg *prometheus.Registry)
 	}
 	s := &Server{
 		cfg: cfg, log: log, gatherer: reg, metrics: m, load: newLoad(m.seconds), bodies: bodies, now: time.Now,
-		answers: answers, turns: newReadTurns(cfg.BodyMemory), stateTurns: newStateTurns(cfg.BodyMemory), rebuildTurns: newRebuildTurns(), reportTurns: newReportTurns(), serialTurns: newSerialTurns(),
+		answers: answers, turns: newReadTurns(cfg.BodyMemory), stateTurns: newStateTurns(cfg.BodyMemory), rebuildTurns: newRebuildTurns(), reportTurns: newReportTurns(),
+		serialTurns: newSerialTurns(), ingestTurns: newIngestTurns(),
 		limiters: make(map[Class]*limiter), drained: make(chan struct{}),
 		streams: newEventStreams(cfg.MaxEventStreams), recheck: time.Second,
 		strangers: log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),

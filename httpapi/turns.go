@@ -63,6 +63,10 @@ func newSerialTurns() *turns {
 	return newTurns(math.MaxInt32, 1, rejectBusy, "this tenant's other erasures, undos of imports, or tests of a warehouse")
 }
 
+func newIngestTurns() *turns {
+	return newTurns(math.MaxInt32, tenantTurns, rejectBusy, "this tenant's other exposures")
+}
+
 // newReportTurns returns turns in which a tenant's report waits for at most one of each other tenant.
 func newReportTurns() *turns {
 	return newTurns(1, 1, rejectBusy, "other reports of predictors")

@@ -13,7 +13,13 @@ import (
 	"github.com/praetor-engine/praetor/internal/factorial"
 )
 
-func (s *Server) ingestExposures(rq *request) error { return s.ingest(rq, false) }
+// ingestExposures takes a turn for many: each may move all rewards of its visitor, while the log waits.
+func (s *Server) ingestExposures(rq *request) error {
+	if largeBody(rq) {
+		return rq.inTurn(s.ingestTurns, func(rq *request) error { return s.ingest(rq, false) })
+	}
+	return s.ingest(rq, false)
+}
 
 func (s *Server) ingestRewards(rq *request) error { return s.ingest(rq, true) }
 

@@ -16,6 +16,8 @@ const (
 	// MaxArms is how many arms are counted by name on a node; further ones count
 	// together under no name.
 	MaxArms = 256
+	// maxArmBytes bounds their ids together.
+	maxArmBytes = 64 * MaxArms
 	// ArmDays is how many days the counts are stored, today's included.
 	ArmDays = weekDays + 1
 	// keptResets is how many resets are stored of a model.
@@ -68,6 +70,7 @@ type armCounts struct {
 	choices atomic.Uint64
 	counts  atomic.Pointer[map[string]*armCount] // replaced when an arm joins
 	mu      sync.Mutex                           // of replacing it
+	bytes   atomic.Int64                         // of the ids in counts
 	others  armCount                             // beyond MaxArms
 	taken   Date                                 // when take was last called
 }
@@ -85,26 +88,31 @@ func (c *armCounts) of(offerID string) *armCount {
 		if n := (*all)[offerID]; n != nil {
 			return n
 		}
-		if len(*all) >= MaxArms {
+		if c.full(*all) {
 			return &c.others
 		}
 	}
 	return c.add(offerID)
 }
 
+func (c *armCounts) full(all map[string]*armCount) bool {
+	return len(all) >= MaxArms || c.bytes.Load() >= maxArmBytes
+}
+
 func (c *armCounts) add(offerID string) *armCount {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	all := map[string]*armCount{}
+	all, bytes := map[string]*armCount{}, int64(0)
 	if old := c.counts.Load(); old != nil {
 		if n := (*old)[offerID]; n != nil {
 			return n
 		}
-		if len(*old) >= MaxArms {
+		if c.full(*old) {
 			return &c.others
 		}
-		all = maps.Clone(*old)
+		all, bytes = maps.Clone(*old), c.bytes.Load()
 	}
+	c.bytes.Store(bytes + int64(len(offerID)))
 	n := new(armCount)
 	all[intern.Clone(offerID)] = n
 	c.counts.Store(&all)
@@ -161,7 +169,7 @@ func (c *armCounts) take(today Date) (arms []ArmCount) {
 	}
 	take("", &c.others)
 	slices.SortFunc(arms, func(a, b ArmCount) int { return strings.Compare(a.OfferID, b.OfferID) })
-	if c.taken != today && len(*all) >= MaxArms {
+	if c.taken != today && c.full(*all) {
 		c.mu.Lock()
 		c.counts.Store(nil)
 		c.mu.Unlock()

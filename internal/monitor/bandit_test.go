@@ -367,3 +367,13 @@ func TestABeliefThatTheWeekContradicts(t *testing.T) {
 		}
 	}
 }
+
+func TestLongIDsOfArmsAreBounded(t *testing.T) {
+	var c armCounts
+	for i := range MaxArms {
+		c.of(fmt.Sprintf("%01024d", i))
+	}
+	if got := len(*c.counts.Load()); got != maxArmBytes/1024 {
+		t.Errorf("%d arms have names, want %d", got, maxArmBytes/1024)
+	}
+}

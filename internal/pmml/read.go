@@ -121,6 +121,9 @@ func parseXML(document []byte) (*node, error) {
 	if parts := bytes.Count(document, []byte("<")) + bytes.Count(document, []byte("=")); parts > maxParts {
 		return nil, fmt.Errorf("it has %d tags and attributes, want at most %d", parts, maxParts)
 	}
+	if n := bytes.Count(document, []byte(">")) + bytes.Count(document, []byte("&")); n > maxParts { // each takes six bytes in JSON
+		return nil, fmt.Errorf("it has the characters > and & %d times, want at most %d", n, maxParts)
+	}
 	decoder := xml.NewDecoder(bytes.NewReader(document))
 	top := &node{}
 	open := []*node{top}

@@ -251,3 +251,9 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestReadBoundsWhatGrowsInJSON(t *testing.T) {
+	if _, err := Read([]byte("<a b='" + strings.Repeat(">", maxParts) + "'/>")); err == nil || !strings.Contains(err.Error(), "> and &") {
+		t.Errorf("Read() = %v, want the bound in it", err)
+	}
+}

@@ -138,6 +138,27 @@ func (m *Model) costly(req *Request, n, most int) bool {
 	return steps*int64(n) > manySteps || bytes > most
 }
 
+// rankingCost returns the most steps that the scores of a request's offers take.
+func (m *Model) rankingCost(req *Request) int64 {
+	view, ok := m.View.(learn.CostView)
+	if !ok {
+		return 0
+	}
+	values, text := 0, longestText(req.Row)
+	for i := range req.Offers {
+		row := req.Offers[i].Attributes
+		values, text = max(values, len(row)), max(text, longestText(row))
+	}
+	return view.Cost(len(req.Row)+values, text) * int64(len(req.Offers))
+}
+
+func longestText(row decision.Row) (n int) {
+	for i := range row {
+		n = max(n, len(row[i].Text))
+	}
+	return n
+}
+
 // large reports whether one score is costly, or its arms take more memory than most.
 func (m *Model) large(req *Request, most int) bool {
 	return m.armBytes(req) > most || m.costly(req, 1, most)

@@ -96,7 +96,7 @@ func (s *Service) Rank(ctx context.Context, req *Request, a *Answer) error {
 	if steps, _ := a.target.explanationCost(req); steps*int64(len(req.Offers)) > maxSteps {
 		return decision.Errorf(decision.KindTooLarge, "explanations of this model take too long for %d offers; ask for at most %d, or without explanations", len(req.Offers), maxSteps/steps)
 	}
-	if req.MaxExplained > 0 && a.target.costly(req, len(req.Offers), req.MaxExplained) {
+	if req.MaxExplained > 0 && (a.target.costly(req, len(req.Offers), req.MaxExplained) || a.target.rankingCost(req) > manySteps) {
 		return ErrAnswerTooLarge
 	}
 	s.rank(ctx, req, a)

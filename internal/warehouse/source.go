@@ -44,6 +44,8 @@ type Limits struct {
 	// MaxVisitorRows bounds those of one visitor, whose events are in memory at a
 	// time.
 	MaxVisitorRows int
+	// MaxCells bounds the different pairs of variant and context, which are all in memory; 0: any.
+	MaxCells int
 }
 
 // DefaultLimits returns the defaults.

@@ -30,6 +30,7 @@ func (c *Counter) Rewards(m *Mapping, what string, columns []string) (Rows[attri
 // Count reads both streams to their ends. The names are for errors.
 func (c *Counter) Count(e attribution.Stream[attribution.Exposure], exposuresName string, w attribution.Stream[attribution.Reward], rewardsName string) (*attribution.Table, error) {
 	r := c.Request
+	e = &fewCells{e, c.Limits.MaxCells, map[[2]uint64]struct{}{}}
 	table, err := attribution.Batch(r.Rules, r.Periods, r.Now, Bounded(e, c.Limits, exposuresName), Bounded(w, c.Limits, rewardsName))
 	if err != nil {
 		return nil, err
@@ -69,6 +70,22 @@ func (b *bounded[E]) Next() (visitor string, event E, ok bool, err error) {
 			"%s: the visitor %.60q has more than %d rows; an id must identify one visitor", b.what, visitor, b.most)
 	}
 	return visitor, event, true, nil
+}
+
+// fewCells passes exposures on until they have more than Limits.MaxCells.
+type fewCells struct {
+	attribution.Stream[attribution.Exposure]
+	most int
+	seen map[[2]uint64]struct{}
+}
+
+func (f *fewCells) Next() (visitor string, e attribution.Exposure, ok bool, err error) {
+	if visitor, e, ok, err = f.Stream.Next(); ok && f.most > 0 {
+		if f.seen[[2]uint64{e.Cell, uint64(e.Variant)}] = struct{}{}; len(f.seen) > f.most {
+			return "", e, false, Fault(ReasonLimit, nil, "the exposures have more than %d pairs of variant and context; use fewer context factors or levels, or raise --max-memory", f.most)
+		}
+	}
+	return visitor, e, ok, err
 }
 
 // CheckRows refuses a row beyond the limit; n counts from 1.

@@ -19,7 +19,7 @@ import (
 var march = time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 
 // reading reads two files for a cmab with the numeric reward order, a window of a day and the context device.
-func reading(t *testing.T, exposures, rewards string) (attribution.Reading, error) {
+func reading(t *testing.T, exposures, rewards string, change ...func(*warehouse.Limits)) (attribution.Reading, error) {
 	t.Helper()
 	r := testRequest(t)
 	space, err := factorial.New(factorial.Definition{
@@ -37,6 +37,9 @@ func reading(t *testing.T, exposures, rewards string) (attribution.Reading, erro
 	}
 	s := source(folder(t, map[string]string{"acme/e.csv": exposures, "acme/" + name: rewards}), "e.csv", name)
 	s.options.Limits = warehouse.DefaultLimits()
+	for _, f := range change {
+		f(&s.options.Limits)
+	}
 	table, err := s.Observations(context.Background(), r)
 	if err != nil {
 		return attribution.Reading{}, err
@@ -64,6 +67,13 @@ func TestTextsForNullAreNoIDs(t *testing.T) {
 		if got, err := reading(t, shownAtTen, "anonymous_id,timestamp,value,idempotency_key,optimization_id\n"+row+row); err != nil || got.Credited != 2 {
 			t.Errorf("%q: got %+v, %v; want both rewards", null, got, err)
 		}
+	}
+}
+
+func TestTooManyContextsAreRefused(t *testing.T) {
+	_, err := reading(t, shownAtTen+"w,2026-03-02 10:00,a,d\n", boughtAtNoon, func(l *warehouse.Limits) { l.MaxCells = 1 })
+	if err == nil || !strings.Contains(err.Error(), "fewer context factors") {
+		t.Errorf("got %v, want a refusal", err)
 	}
 }
 

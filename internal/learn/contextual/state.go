@@ -154,8 +154,8 @@ func (l *Learner) restore(d *document) error {
 		if err := c.State.restore(&o.rowDoc, len(l.customer.groups)); err != nil {
 			return fmt.Errorf("offers[%d]: %w", i, err)
 		}
-		if o.First != nil && len(o.First.Numbers) > maxTerms {
-			return fmt.Errorf("offers[%d].firstTerms: got %d numbers, want at most %d", i, len(o.First.Numbers), maxTerms)
+		if n := min(len(l.traits.inputs), maxTerms); o.First != nil && (len(o.First.Numbers) > n || o.First.Set>>n != 0) {
+			return fmt.Errorf("offers[%d].firstTerms: must be of at most %d attributes", i, n)
 		}
 		if c.State.first = o.First; o.First != nil && o.Terms != nil {
 			c.State.terms = new(row)

@@ -82,6 +82,9 @@ func TestTermsAreStoredAndExplained(t *testing.T) {
 		if _, err := New(learn.Spec{}, bytes.ReplaceAll(text, []byte("erms"), nil)); (err != nil) != terms {
 			t.Errorf("version %d: a build that ignores the terms says %v", version, err)
 		}
+		if _, err := New(learn.Spec{}, bytes.ReplaceAll(text, []byte(`"set":0`), []byte(`"set":2`))); (err != nil) != terms {
+			t.Errorf("version %d: terms of an unknown attribute give %v", version, err)
+		}
 		var res learn.Result
 		l.Publish().Score(&learn.Request{Row: number("age", 1), OfferID: "B", Offer: p.on, Explain: true}, &res)
 		z := res.Baseline

@@ -75,7 +75,7 @@ race: ## run the tests of the concurrent packages under the race detector
 
 fuzz: ## run every fuzz test for FUZZTIME (10s) each, or those in FUZZ (PACKAGE:NAME ...)
 	@set -e; for t in $(FUZZ); do \
-	  echo "$$t"; $(GO) test -run '^$$' -fuzz "^$${t#*:}$$" -fuzztime $(FUZZTIME) "./$${t%:*}"; \
+	  echo "$$t"; $(GO) test -run '^$$' -fuzz "^$${t#*:}$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x "./$${t%:*}"; \
 	done
 
 fuzz-list: ## list the fuzz tests, as FUZZ takes them

@@ -48,8 +48,8 @@ type files struct {
 	erasures atomic.Int32 // jobs that erase and have not ended
 }
 
-// later runs a job in the background, after all earlier ones. The channel is closed when it has ended.
-func (f *files) later(job func()) <-chan struct{} {
+// later runs a job in the background, after all earlier ones.
+func (f *files) later(job func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	before, done := f.last, make(chan struct{})
@@ -61,7 +61,6 @@ func (f *files) later(job func()) <-chan struct{} {
 		}
 		job()
 	}()
-	return done
 }
 
 // dropping is a tenant whose files are to be deleted.
@@ -333,12 +332,12 @@ func (f *files) remove(dir, before string) {
 	_ = os.Remove(dir) // goes when it is empty
 }
 
-// completeAll completes every file. The channel is closed when that is done.
-func (f *files) completeAll() <-chan struct{} {
+// completeAll completes every file, later, and then closes done.
+func (f *files) completeAll(done chan struct{}) {
 	for key, g := range f.growing {
 		f.finish(key, g)
 	}
-	return f.later(func() {})
+	f.later(func() { close(done) })
 }
 
 func (f *files) stats() Stats {

@@ -153,7 +153,6 @@ func (l *Log) hurry() {
 
 // run writes until the log is closed.
 func (l *Log) run() {
-	defer close(l.done)
 	tick := time.NewTicker(l.options.Flush)
 	defer tick.Stop()
 	var spare []byte
@@ -175,12 +174,11 @@ func (l *Log) run() {
 		l.files.turn(time.Now(), deleted)
 		spare = full
 		if completed != nil {
-			l.files.completeAll()
-			l.files.later(func() { close(completed) })
+			l.files.completeAll(completed)
 		}
 	}
 	l.files.turn(time.Now(), l.files.dropped(true))
-	<-l.files.completeAll()
+	l.files.completeAll(l.done)
 }
 
 // write writes what was queued, the records of one file together where they stand

@@ -41,9 +41,10 @@ func termPrior(dst []float64, r *row, x []feature) []float64 {
 		d := f.x - r.c[f.at]/n
 		now += float64(termVariances[f.at] * d * d)
 	}
+	shrink := max(usual/usualVariance, now/newVariance, 1)
 	dst = append(dst, termVariances[0])
 	for _, v := range termVariances[1:] {
-		dst = append(dst, v/max(usual/usualVariance, now/newVariance, 1))
+		dst = append(dst, v/shrink)
 	}
 	return dst
 }

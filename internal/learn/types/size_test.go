@@ -57,7 +57,7 @@ func TestBytesAreNearTheHeap(t *testing.T) {
 			if got < heap/2 || got > 2*heap {
 				t.Errorf("%s, %s: got %d bytes, the heap has %d", name, how, got, heap)
 			}
-			if allocs := testing.AllocsPerRun(1, func() { l.(learn.Sizer).Bytes() }); allocs != 0 {
+			if allocs := testing.AllocsPerRun(100, func() { l.(learn.Sizer).Bytes() }); allocs != 0 {
 				t.Errorf("%s: Bytes() allocates", name)
 			}
 			return l

@@ -71,31 +71,56 @@ func compareTime(a, b int64) int {
 	return 1
 }
 
-// change credits a reward to an exposure, or takes it away: by is 1 or −1.
-func (j *Journey) change(t *Table, i int, by int32, r *Reward) {
+// rewardsOf returns the rewards that are credited to an exposure.
+func (j *Journey) rewardsOf(rules *Rules, i int) []Reward {
+	from, to := j.touches[i].At, j.touches[i].At+rules.Window
+	switch {
+	case rules.First && i > 0:
+		from = max(from, j.touches[i-1].At+rules.Window+1)
+	case !rules.First && i+1 < len(j.touches):
+		to = min(to, j.touches[i+1].At-1)
+	}
+	return between(j.gains, from, to)
+}
+
+// inWindow returns the part of ascending rewards in the window of an exposure; none if there is no exposure i.
+func (j *Journey) inWindow(rules *Rules, i int, rewards []Reward) []Reward {
+	if i < 0 || i >= len(j.touches) {
+		return nil
+	}
+	return between(rewards, j.touches[i].At, j.touches[i].At+rules.Window)
+}
+
+// between returns the part of ascending rewards from one time to another, both included.
+func between(rewards []Reward, from, to int64) []Reward {
+	rewards = rewards[sort.Search(len(rewards), func(i int) bool { return rewards[i].At >= from }):]
+	return rewards[:sort.Search(len(rewards), func(i int) bool { return rewards[i].At > to })]
+}
+
+// change credits rewards to an exposure, or takes them away: by is 1 or −1.
+func (j *Journey) change(t *Table, i int, by int32, rewards []Reward) {
+	if len(rewards) == 0 {
+		return
+	}
 	x := &j.touches[i]
 	j.remove(t, x)
-	x.hits += uint32(by)
-	x.amount += Amount(by) * r.Value
-	if t.rules.Numeric {
-		t.delays[binOf(r.At-x.At)] += uint64(int64(by)) // each reward adds to the sum
-	} else {
+	x.hits += uint32(by * int32(len(rewards)))
+	for _, r := range rewards {
+		x.amount += Amount(by) * r.Value
+		if t.rules.Numeric {
+			t.delays[binOf(r.At-x.At)] += uint64(int64(by)) // each reward adds to the sum
+		}
+	}
+	if !t.rules.Numeric {
 		x.first = j.firstDelay(&t.rules, i)
 	}
 	j.put(t, x)
 }
 
-// firstDelay returns touch.first. It runs for each reward that moves, so it must not look at all of them.
-// Later rewards never go to earlier exposures.
+// firstDelay returns touch.first.
 func (j *Journey) firstDelay(rules *Rules, i int) uint8 {
-	at := j.touches[i].At
-	from, _ := slices.BinarySearchFunc(j.gains, at, func(r Reward, at int64) int { return compareTime(r.At, at) })
-	later := j.gains[from:]
-	if rules.First { // earlier exposures may have the first rewards
-		later = later[sort.Search(len(later), func(g int) bool { return later[g].At-at > rules.Window || j.credited(rules, later[g].At) >= i }):]
-	}
-	if len(later) > 0 && j.credited(rules, later[0].At) == i {
-		return uint8(1 + binOf(later[0].At-at))
+	if own := j.rewardsOf(rules, i); len(own) > 0 {
+		return uint8(1 + binOf(own[0].At-j.touches[i].At))
 	}
 	return 0
 }
@@ -153,29 +178,16 @@ func (j *Journey) Expose(t *Table, e Exposure) Outcome {
 	}
 	j.leave(t)
 	defer j.enter(t)
-	rules := &t.rules
-	// The rewards that it might be credited with, and who has them now.
-	from, _ := slices.BinarySearchFunc(j.gains, e.At, func(r Reward, at int64) int { return compareTime(r.At, at) })
-	var holders []int
-	for g := from; g < len(j.gains) && j.gains[g].At-e.At <= rules.Window; g++ {
-		holders = append(holders, j.credited(rules, j.gains[g].At))
-	}
 	at, _ := slices.BinarySearchFunc(j.touches, &e, func(x touch, e *Exposure) int { return x.compare(e) })
 	j.touches = slices.Insert(j.touches, at, touch{Exposure: e})
 	j.put(t, &j.touches[at])
-	for i, before := range holders {
-		g := &j.gains[from+i]
-		if j.credited(rules, g.At) != at {
-			continue
-		}
-		if before >= at {
-			before++
-		}
-		if before >= 0 {
-			j.change(t, before, -1, g)
-		}
-		j.change(t, at, 1, g)
+	won := j.rewardsOf(&t.rules, at)
+	loser := at - 1 // only one exposure can have had them
+	if t.rules.First {
+		loser = at + 1
 	}
+	j.change(t, loser, -1, j.inWindow(&t.rules, loser, won))
+	j.change(t, at, 1, won)
 	return Recorded
 }
 
@@ -189,7 +201,7 @@ func (j *Journey) Reward(t *Table, r Reward) Outcome {
 	at, _ := slices.BinarySearchFunc(j.gains, &r, func(g Reward, r *Reward) int { return g.compare(r) })
 	j.gains = slices.Insert(j.gains, at, r)
 	if i := j.credited(&t.rules, r.At); i >= 0 {
-		j.change(t, i, 1, &r)
+		j.change(t, i, 1, j.gains[at:at+1])
 	}
 	return Recorded
 }

@@ -40,21 +40,15 @@ func (j *Journey) dropOldest(t *Table) {
 
 // dropExposure undoes Expose: its rewards go to the exposures that are left.
 func (j *Journey) dropExposure(t *Table, i int) {
-	from, _ := slices.BinarySearchFunc(j.gains, i, func(r Reward, i int) int { return compareTime(r.At, j.touches[i].At) })
-	for from < len(j.gains) && j.gains[from].At-j.touches[i].At <= t.rules.Window && j.credited(&t.rules, j.gains[from].At) < i {
-		from++ // with first touch, an earlier exposure has it
-	}
-	to := from
-	for ; to < len(j.gains) && j.credited(&t.rules, j.gains[to].At) == i; to++ {
-		j.change(t, i, -1, &j.gains[to])
-	}
+	left := j.rewardsOf(&t.rules, i)
+	j.change(t, i, -1, left)
 	j.remove(t, &j.touches[i])
 	j.touches = slices.Delete(j.touches, i, i+1)
-	for g := from; g < to; g++ {
-		if heir := j.credited(&t.rules, j.gains[g].At); heir >= 0 {
-			j.change(t, heir, 1, &j.gains[g])
-		}
+	heir := i - 1
+	if t.rules.First {
+		heir = i
 	}
+	j.change(t, heir, 1, j.inWindow(&t.rules, heir, left))
 }
 
 // dropReward undoes Reward.
@@ -62,6 +56,6 @@ func (j *Journey) dropReward(t *Table, g int) {
 	r := j.gains[g]
 	j.gains = slices.Delete(j.gains, g, g+1)
 	if i := j.credited(&t.rules, r.At); i >= 0 {
-		j.change(t, i, -1, &r)
+		j.change(t, i, -1, []Reward{r})
 	}
 }

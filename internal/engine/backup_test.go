@@ -260,7 +260,6 @@ func TestWhoMayFollowADamagedLeader(t *testing.T) {
 		"a replica":       {api.NodeStatus{Role: "nonvoter", Healthy: true}, false},
 		"down":            {api.NodeStatus{Role: "voter"}, false},
 		"damaged":         {api.NodeStatus{Role: "voter", Healthy: true, NodeDetail: api.NodeDetail{HistoryDamaged: true}}, false},
-		"diverged":        {api.NodeStatus{Role: "voter", Healthy: true, NodeDetail: api.NodeDetail{Diverged: true}}, false},
 		"a wrong clock":   {api.NodeStatus{Role: "voter", Healthy: true, NodeDetail: api.NodeDetail{ClockSkewMs: -90_000}}, false},
 	} {
 		if got := fitToLead(&c.NodeStatus); got != c.want {

@@ -107,7 +107,7 @@ const maxLeaderSkew = time.Minute
 // fitToLead says whether a member can take the leadership, and would not step down itself.
 func fitToLead(n *api.NodeStatus) bool {
 	skew := time.Duration(n.ClockSkewMs) * time.Millisecond
-	return n.Role == "voter" && n.Healthy && !n.HistoryDamaged && !n.Diverged && skew.Abs() <= maxLeaderSkew
+	return n.Role == "voter" && n.Healthy && !n.HistoryDamaged && skew.Abs() <= maxLeaderSkew
 }
 
 // Backup is everything that a node has applied, as one stream of bytes.

@@ -35,7 +35,7 @@ func (m *measurement) flood(ctx context.Context, n *nodes.Node, load generator.L
 	over := errors.New("the time is over")
 	ctx, cancel := context.WithTimeoutCause(ctx, plan.For, over)
 	var watcher sync.WaitGroup
-	watcher.Go(func() { m.memory = watchMemory(ctx, n.Process().Pid(), plan.For/memorySamples) })
+	watcher.Go(func() { m.memory, m.mapped = watchMemory(ctx, n.Process().Pid(), plan.For/memorySamples) })
 	run, err := load.OpenCoarse(ctx, plan.Times*m.before/bulkSize, plan.For)
 	cancel()
 	watcher.Wait()
@@ -69,21 +69,22 @@ func (c *client) Do(request []byte) (int, []byte, error) {
 	return status, body, err
 }
 
-// watchMemory returns the resident MiB of a process at each interval; none where the system
-// has no /proc.
-func watchMemory(ctx context.Context, pid int, interval time.Duration) (samples []float64) {
+// watchMemory returns the resident MiB of a process at each interval: its own, and those of mapped
+// files, which the system takes back when it needs them. There are none where the system has no /proc.
+func watchMemory(ctx context.Context, pid int, interval time.Duration) (own, mapped []float64) {
+	mibPerPage := float64(os.Getpagesize()) / (1 << 20)
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
-		var size, resident int64
+		var size, resident, ofFiles float64
 		statm, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
-		if _, err := fmt.Sscan(string(statm), &size, &resident); err == nil {
-			samples = append(samples, float64(resident)*float64(os.Getpagesize())/(1<<20))
+		if _, err := fmt.Sscan(string(statm), &size, &resident, &ofFiles); err == nil {
+			own, mapped = append(own, (resident-ofFiles)*mibPerPage), append(mapped, ofFiles*mibPerPage)
 		}
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return samples
+			return own, mapped
 		}
 	}
 }

@@ -41,7 +41,7 @@ type measurement struct {
 	slowest          time.Duration // of the requests that were answered
 	failed           int64         // requests that were neither recorded nor refused
 	failure          string        // the answer to one of them
-	memory           []float64     // resident MiB, from the begin of the overload on
+	memory, mapped   []float64     // resident MiB, own and of files, from the begin of the overload on
 	recovery         time.Duration
 }
 

@@ -54,8 +54,10 @@ func (m *measurement) report(plan Plan) *results.Report {
 		r.Notes = append(r.Notes, "the memory was not measured: that needs Linux")
 		return r
 	}
-	show("resident memory before", "MiB", m.memory[0])
-	show("most resident memory", "MiB", slices.Max(m.memory))
+	show("own memory before", "MiB", m.memory[0])
+	show("most own memory", "MiB", slices.Max(m.memory))
+	show("mapped files, most in the second third", "MiB", slices.Max(m.mapped[third:2*third]))
+	show("mapped files, most in the last third", "MiB", slices.Max(m.mapped[2*third:]))
 	const name = "memory, last third to second"
 	if growth := slices.Max(m.memory[2*third:]) / slices.Max(m.memory[third:2*third]); plan.For >= steadyAfter {
 		atMost(name, "×", growth, mostGrowth)

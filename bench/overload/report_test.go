@@ -15,7 +15,7 @@ func TestEachMissedTargetIsAFault(t *testing.T) {
 		"recovery":       func(m *measurement) { m.recovery = 6 * time.Second },
 		"memory":         func(m *measurement) { m.memory[2] = 300 },
 	} {
-		m := measurement{before: 100, offered: 1000, goodput: 80, recovery: time.Second, memory: []float64{100, 200, 210}}
+		m := measurement{before: 100, offered: 1000, goodput: 80, recovery: time.Second, memory: []float64{100, 200, 210}, mapped: []float64{0, 40, 1300}}
 		spoil(&m)
 		got := m.report(Plan{For: 5 * time.Minute, Times: 10}).Faults
 		if len(got) != min(len(want), 1) || !strings.HasPrefix(strings.Join(got, ""), want) {

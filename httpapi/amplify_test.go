@@ -210,17 +210,31 @@ func TestCostlyExplanationsTakeATurn(t *testing.T) {
 	}
 }
 
+func TestCostlyRankingsTakeATurn(t *testing.T) {
+	a := startAPI(t)
+	a.must(201, post, "/api/v1/algorithm-models/import", a.admin, chains("m", 200, 200))
+	rank := func(n int) func() int {
+		body := `{"offers":[` + numbered(n, `{"id":"o%d"}`) + `]}`
+		return func() int {
+			return a.testServer.do(post, "/api/v1/algorithm-models/m/score-offer-set", a.service, body).status
+		}
+	}
+	a.wantTurn(t, rank(500), rank(1000))
+}
+
 func TestCostlyRequestsOfATenantTakeTurns(t *testing.T) {
 	a := startAPI(t)
 	path := "/api/v1/algorithm-models/" + a.create(`{"key":"m","name":"m","modelType":"logistic_regression"}`) + "/predictors"
-	waits := func(queue *turns, method, path string, want int) {
+	waits := func(queue *turns, method, path, body string, want int) {
 		p, _ := a.Server.gate.Authenticate([]byte(a.admin))
 		tenant := senderOf(&p).tenant
 		working := queue.count(tenant, 1)
 		defer queue.count(tenant, -1)
-		working <- struct{}{}
+		for range queue.perTenant {
+			working <- struct{}{}
+		}
 		status := make(chan int, 1)
-		go func() { status <- a.testServer.do(method, path, a.admin, "").status }()
+		go func() { status <- a.testServer.do(method, path, a.admin, body).status }()
 		waitFor(t, func() bool {
 			queue.mu.Lock()
 			defer queue.mu.Unlock()
@@ -234,10 +248,11 @@ func TestCostlyRequestsOfATenantTakeTurns(t *testing.T) {
 			t.Errorf("in its turn: got %d, want %d", got, want)
 		}
 	}
-	waits(a.reportTurns, get, path, 200)
-	waits(a.serialTurns, remove, "/api/v1/customers/c", 204)
-	waits(a.serialTurns, remove, "/api/v1/imports/i", 404)
-	waits(a.serialTurns, post, "/api/v2/warehouse/connections/c/test", 404)
+	waits(a.reportTurns, get, path, "", 200)
+	waits(a.serialTurns, remove, "/api/v1/customers/c", "", 204)
+	waits(a.serialTurns, remove, "/api/v1/imports/i", "", 404)
+	waits(a.serialTurns, post, "/api/v2/warehouse/connections/c/test", "", 404)
+	waits(a.ingestTurns, post, "/api/v2/ingest/exposures", `{}`+strings.Repeat(" ", firstRead), 400)
 }
 
 func TestABodyThatIsCutOffIsRefused(t *testing.T) {

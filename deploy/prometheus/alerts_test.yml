@@ -357,3 +357,25 @@ tests:
             exp_annotations:
               summary: n1 does not log all decisions that it should
               runbook: docs/runbook.md#praetordecisionlogloses
+
+  - name: snapshots that go on failing, unless a full disk has its own alert
+    interval: 1m
+    input_series:
+      - series: 'praetor_snapshots_failing{job="praetor", instance="n1"}'
+        values: '1x20'
+      - series: 'praetor_disk_full{job="praetor", instance="n1"}'
+        values: '0x20'
+      - series: 'praetor_snapshots_failing{job="praetor", instance="n2"}'
+        values: '1x20'
+      - series: 'praetor_disk_full{job="praetor", instance="n2"}'
+        values: '1x20'
+    alert_rule_test:
+      - eval_time: 14m
+        alertname: PraetorSnapshotsFail
+      - eval_time: 16m
+        alertname: PraetorSnapshotsFail
+        exp_alerts:
+          - exp_labels: {severity: warning, job: praetor, instance: n1}
+            exp_annotations:
+              summary: n1 cannot take a snapshot or rewrite its log
+              runbook: docs/runbook.md#praetorsnapshotsfail

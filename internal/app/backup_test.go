@@ -45,6 +45,12 @@ func TestBackups(t *testing.T) {
 				t.Errorf("the metrics have %d and %d, want those of %v", b.newest.Load(), b.bytes.Load(), first)
 			}
 			next(1) // not due
+			if err := b.store.Put(t.Context(), first.Name, strings.NewReader(""), 0); err != nil {
+				t.Fatal(err)
+			}
+			if there, _, err := b.list(t.Context(), id); err != nil || len(there) > 0 {
+				t.Errorf("list() = %v, %v, want no backup for an empty file", there, err)
+			}
 			if err := b.store.Delete(t.Context(), first.Name); err != nil {
 				t.Fatal(err)
 			}

@@ -3,6 +3,7 @@ package monitor
 import (
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -375,5 +376,43 @@ func TestLongIDsOfArmsAreBounded(t *testing.T) {
 	}
 	if got := len(*c.counts.Load()); got != maxArmBytes/1024 {
 		t.Errorf("%d arms have names, want %d", got, maxArmBytes/1024)
+	}
+}
+
+func TestOutdatedBeliefsAgainstTheTruth(t *testing.T) {
+	const runs = 1000
+	rng, today := rand.New(rand.NewPCG(1, 2)), DateOf(noon)
+	yeses := func(n int, rate float64) (sum float64) {
+		for range n {
+			if rng.Float64() < rate {
+				sum++
+			}
+		}
+		return sum
+	}
+	for _, c := range []struct {
+		before, now       float64
+		week, least, most int
+	}{
+		{0.02, 0.02, 200, 0, 10},
+		{0.02, 0.02, 3000, 0, 10},
+		{0.2, 0.2, 100, 0, 10},
+		{0.2, 0.17, 3000, 0, 10},
+		{0.2, 0.08, 1000, 950, runs},
+	} {
+		found := 0
+		for range runs {
+			recent := yeses(c.week, c.now)
+			all := yeses(5000, c.before) + recent
+			arms := []ArmCount{{"a", uint64(c.week), 0}}
+			l := &Life{Days: []*Day{{Date: today - 1, Responses: uint64(c.week), Positives: uint64(recent)}}}
+			if !l.checked(policy(all, float64(5000+c.week)-all), &Verdict{Converged: true}, arms, today).Converged {
+				found++
+			}
+		}
+		t.Logf("%+v: %d", c, found)
+		if found < c.least || found > c.most {
+			t.Errorf("%+v: outdated in %d of %d runs", c, found, runs)
+		}
 	}
 }

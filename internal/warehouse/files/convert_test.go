@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/praetor-engine/praetor/internal/warehouse"
 )
@@ -18,5 +19,11 @@ func TestWholeDecimalsHaveAllDigits(t *testing.T) {
 		if got := strings.Trim(c.String(), `"`); !ok || got != id {
 			t.Errorf("got %s, %t; want %s", got, ok, id)
 		}
+	}
+}
+
+func TestAColumnWithoutAnyValueIsRead(t *testing.T) {
+	if logical(parquet.Int32Type, &format.NullType{}) == nil {
+		t.Error("the type that pandas gives it is refused")
 	}
 }

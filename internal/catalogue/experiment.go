@@ -596,7 +596,7 @@ func (c *Catalogue) Results(tenantID, id string, at decision.Time) (*Experiment,
 		return nil, experiment.Results{}, err
 	}
 	r := x.results(at)
-	r.WarnOfSharedLearning(t.sharingBandits(x, c.settings.Level))
+	r.WarnOfSharedLearning(t.sharingBandits(x, c.settings.Level, filters{}))
 	return x.Experiment, r, nil
 }
 

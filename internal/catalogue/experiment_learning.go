@@ -23,7 +23,7 @@ type sharedLearning struct {
 
 // sharingBandits returns the ids of an experiment's bandits that learn, or have learned,
 // from a variant that can mislead them. Variants without traffic are left out.
-func (t *tenant) sharingBandits(x *experimentRecord, level uint8) []string {
+func (t *tenant) sharingBandits(x *experimentRecord, level uint8, read filters) []string {
 	ids := slices.Clone(x.shared.Bandits)
 	if x.shared.Final {
 		return ids
@@ -36,7 +36,7 @@ func (t *tenant) sharingBandits(x *experimentRecord, level uint8) []string {
 	}
 	for _, m := range serving {
 		misleads := func(rival *ModelRecord) bool {
-			return seesMore(rival.ModelType, m.ModelType, level) && m.learnsFrom(rival)
+			return seesMore(rival.ModelType, m.ModelType, level) && read.learnsFrom(m, rival)
 		}
 		if !slices.Contains(ids, m.ID) && slices.ContainsFunc(serving, misleads) {
 			ids = append(ids, m.ID)
@@ -54,17 +54,24 @@ func seesMore(rival, bandit decision.ModelType, level uint8) bool {
 	return bandit.HasArms() && !rival.HasArms()
 }
 
-// learnsFrom reports whether the model's filter admits decisions of another model, as learn.Spec.Admits does.
-func (m *ModelRecord) learnsFrom(other *ModelRecord) bool {
-	var config struct {
-		Filter struct {
-			ModelIDOnly bool
-			Families    []string
-		}
+// sources is the part of a model's filter that says whose decisions it learns from.
+type sources struct {
+	ModelIDOnly bool
+	Families    decision.NameSet
+}
+
+// filters remembers the sources of models, as many experiments may have the same ones.
+type filters map[*ModelRecord]sources
+
+// learnsFrom reports whether a model's filter admits decisions of another model, as learn.Spec.Admits does.
+func (read filters) learnsFrom(m, other *ModelRecord) bool {
+	f, known := read[m]
+	if !known {
+		var config struct{ Filter sources }
+		_ = json.Unmarshal(m.LearningConfig, &config) // checked when it was set
+		f, read[m] = config.Filter, config.Filter
 	}
-	_ = json.Unmarshal(m.LearningConfig, &config) // checked when it was set
-	f := config.Filter
-	return !f.ModelIDOnly && (m.Family == other.Family || slices.Contains(f.Families, other.Family) || slices.Contains(f.Families, "*"))
+	return !f.ModelIDOnly && (m.Family == other.Family || f.Families.Has(other.Family) || f.Families.Has("*"))
 }
 
 // storeSharedLearning must be called before a model is updated or deleted.
@@ -76,9 +83,10 @@ func (t *tenant) storeSharedLearning(modelID string, level uint8) {
 		m := t.models[v.ModelID]
 		return m != nil && seesMore(decision.ExternalEndpoint, m.ModelType, level)
 	}
+	read := filters{}
 	for _, x := range t.experiments {
 		if x.StartedAt != 0 && x.Uses(modelID) && slices.ContainsFunc(x.plan.Variants, isBandit) {
-			x.shared = sharedLearning{Bandits: t.sharingBandits(x, level), Final: !x.running()}
+			x.shared = sharedLearning{Bandits: t.sharingBandits(x, level, read), Final: !x.running()}
 		}
 	}
 }

@@ -24,7 +24,7 @@ func TestWhichBanditsLearnFromARival(t *testing.T) {
 		"two bandits":             {rival: decision.ThompsonBandit},
 		"no traffic":              {idle: true},
 		"other family":            {family: "g"},
-		"named family":            {family: "g", learning: `{"filter":{"families":["g"]}}`, want: true},
+		"named family":            {family: "g", learning: `{"filter":{"families":["z","y","g"]}}`, want: true},
 		"all families":            {family: "g", learning: `{"filter":{"families":["*"]}}`, want: true},
 		"filter before the start": {draft: true, later: own},
 		"filter after the start":  {later: own, want: true},
@@ -73,5 +73,12 @@ func TestWhichBanditsLearnFromARival(t *testing.T) {
 		if err != nil || (r.Variants[0].SharedLearning != "") != tc.want {
 			t.Errorf("%s: got %+v, %v, want a warning: %v", name, r.Variants, err, tc.want)
 		}
+	}
+}
+
+func TestAFilterIsReadOnceForAllExperiments(t *testing.T) {
+	read, m := filters{}, &ModelRecord{Model: Model{LearningConfig: []byte(`{"filter":{"families":["g"]}}`)}}
+	if n := testing.AllocsPerRun(100, func() { read.learnsFrom(m, m) }); n > 0 {
+		t.Errorf("%v allocations for each pair of variants, want 0", n)
 	}
 }

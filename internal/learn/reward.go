@@ -22,7 +22,7 @@ const AllFamilies = "*"
 // admitsFamily reports whether the model learns from the decisions of a family; an
 // outcome without a known family is everybody's.
 func (s *Spec) admitsFamily(family string) bool {
-	return family == "" || family == s.Family || slices.Contains(s.Filter.Families, family) || slices.Contains(s.Filter.Families, AllFamilies)
+	return family == "" || family == s.Family || s.Filter.Families.Has(family) || s.Filter.Families.Has(AllFamilies)
 }
 
 // LearnsSilence reports whether the model learns from decisions of a family that nobody

@@ -34,13 +34,13 @@ type Predictor struct {
 
 // Filter narrows what a model learns from; an empty list permits all.
 type Filter struct {
-	OfferIDs    []string `json:"offerIds,omitempty"`
-	CategoryIDs []string `json:"categoryIds,omitempty"`
-	ChannelIDs  []string `json:"channelIds,omitempty"`
-	ModelIDOnly bool     `json:"modelIdOnly,omitempty"`
+	OfferIDs    decision.NameSet `json:"offerIds,omitempty"`
+	CategoryIDs decision.NameSet `json:"categoryIds,omitempty"`
+	ChannelIDs  decision.NameSet `json:"channelIds,omitempty"`
+	ModelIDOnly bool             `json:"modelIdOnly,omitempty"`
 	// Families are those whose decisions the model learns from besides its own
 	// family's.
-	Families []string `json:"families,omitempty"`
+	Families decision.NameSet `json:"families,omitempty"`
 }
 
 // Uses reports whether field is an input of the model: not the target, and
@@ -77,11 +77,11 @@ func (s *Spec) Admits(modelID string, o *decision.Outcome) bool {
 	switch {
 	case f.ModelIDOnly && o.ModelID != modelID, !s.admitsFamily(o.Family), !s.knows(o):
 		return false
-	case len(f.OfferIDs) > 0 && !slices.Contains(f.OfferIDs, o.OfferID):
+	case len(f.OfferIDs) > 0 && !f.OfferIDs.Has(o.OfferID):
 		return false
-	case len(f.CategoryIDs) > 0 && !slices.Contains(f.CategoryIDs, o.CategoryID):
+	case len(f.CategoryIDs) > 0 && !f.CategoryIDs.Has(o.CategoryID):
 		return false
-	case len(f.ChannelIDs) > 0 && !slices.Contains(f.ChannelIDs, o.ChannelID):
+	case len(f.ChannelIDs) > 0 && !f.ChannelIDs.Has(o.ChannelID):
 		return false
 	}
 	return true

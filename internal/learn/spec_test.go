@@ -51,7 +51,7 @@ func TestAdmits(t *testing.T) {
 	}{
 		{"no filter", Filter{}, true},
 		{"own decisions", Filter{ModelIDOnly: true}, true},
-		{"the offer", Filter{OfferIDs: []string{"x", "o"}}, true},
+		{"the offer", Filter{OfferIDs: []string{"a", "o", "x"}}, true},
 		{"another offer", Filter{OfferIDs: []string{"x"}}, false},
 		{"the category", Filter{CategoryIDs: []string{"c"}}, true},
 		{"another category", Filter{CategoryIDs: []string{"x"}}, false},

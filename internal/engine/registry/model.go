@@ -181,7 +181,7 @@ func withinScope(scope *catalogue.KeyScope, old, next *catalogue.Model) bool {
 		return false
 	}
 	return scope.HasFamily(old.Family) && scope.HasFamily(next.Family) && !slices.ContainsFunc(is.Filter.Families, func(family string) bool {
-		return !scope.HasFamily(family) && !slices.Contains(was.Filter.Families, family)
+		return !scope.HasFamily(family) && !was.Filter.Families.Has(family)
 	})
 }
 
@@ -232,7 +232,7 @@ func (s *Registry) checkCost(of decision.ModelType, state json.RawMessage) error
 	}
 	if n := t.ReadingBytes(state); n > s.StateMemory {
 		return decision.Errorf(decision.KindTooLarge, "reading the modelState would take about %d MiB of memory, and this node has %d MiB for that; "+
-			"send fewer named weights, offers or customers, or raise --max-memory", n>>20, s.StateMemory>>20)
+			"send fewer named weights, offers, customers or trees, or raise --max-memory", n>>20, s.StateMemory>>20)
 	}
 	return nil
 }

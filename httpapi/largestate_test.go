@@ -143,6 +143,8 @@ func TestAStateIsRefusedByWhatReadingItCosts(t *testing.T) {
 	for _, c := range []struct{ method, path, body string }{
 		{post, models, `{"key":"a","name":"a","modelType":"online_learner",` + state + `}`},
 		{put, models + "/m", `{` + state + `}`},
+		{post, models + "/import", `{"format":"lightgbm_text","key":"a","name":"a","model":"tree\nversion=v3\nobjective=binary\nfeature_names=a\n` +
+			`Tree=0\nnum_leaves=1\nnum_cat=0\nleaf_value=0.1\nend of trees\npraetor_columns:[` + strings.Repeat("0,", 250_000) + `0]"}`},
 		{post, models + "/import", importOf("logistic_regression", state)},
 		{post, models + "/import", importOf("online_learner", `"versions":[{"version":1,"reason":"train","modelType":"online_learner",`+state+`}]`)},
 	} {

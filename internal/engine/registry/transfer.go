@@ -257,6 +257,9 @@ func (s *Registry) importLightGBM(ctx context.Context, w core.Write, in Import) 
 	if isText {
 		f.ModelState = slices.Concat([]byte(`{"model":`), in.Model, []byte{'}'})
 	}
+	if err := s.checkCost(kind, f.ModelState); err != nil {
+		return nil, core.Receipt{}, err
+	}
 	if err := boosted.CheckCategories(f.ModelState); err != nil {
 		return nil, core.Receipt{}, atPath(err, "modelState", "model")
 	}

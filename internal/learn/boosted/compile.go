@@ -1,12 +1,17 @@
 package boosted
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"slices"
+)
 
 // Bounds of what a model costs.
 const (
 	maxCodes = 1 << 22 // categories of all categorical splits: each is an entry of coded
 	maxSteps = 1 << 30 // of one explanation, seconds; 500 trees of 31 leaves take 2^20
 )
+
+func tooManyCodes() error { return problemf("", "has more than %d categories in its splits", maxCodes) }
 
 // newForest compiles a model; columns are where its features get their values
 // from, nil for the model's own names and categories.
@@ -28,6 +33,9 @@ func newForest(m *model, columns []Column) (*forest, error) {
 		}
 	}
 	f := c.forest
+	for _, feature := range f.coded {
+		slices.Sort(feature.members)
+	}
 	f.sigma, f.divisor = m.sigma, 1
 	if m.average {
 		f.divisor = float64(len(m.trees))
@@ -116,10 +124,10 @@ func (c *compiler) addSet(value int, codes []int32) uint32 {
 	if !ok {
 		k = len(f.coded)
 		c.coded[value] = k
-		f.coded = append(f.coded, coded{value, make(map[int32][]uint32)})
+		f.coded = append(f.coded, coded{value: value})
 	}
 	for _, code := range codes {
-		f.coded[k].sets[code] = append(f.coded[k].sets[code], id)
+		f.coded[k].members = append(f.coded[k].members, uint64(code)<<32|uint64(id))
 	}
 	return id
 }
@@ -184,7 +192,7 @@ func (c *compiler) split(s *split) (node, error) {
 		return node{threshold: s.threshold, column: c.plain[column{value, kindOf(s)}]}, nil
 	}
 	if c.codes += len(s.codes); c.codes > maxCodes {
-		return node{}, problemf("", "has more than %d categories in its splits", maxCodes)
+		return node{}, tooManyCodes()
 	}
 	return node{threshold: 0.5, column: c.addSet(value, s.codes)}, nil
 }

@@ -62,7 +62,7 @@ func featureNames(columns []Column) []string {
 			return r
 		}, name)
 		for taken[name] {
-			name += "_"
+			name += fmt.Sprint("_", i)
 		}
 		names[i], taken[name] = name, true
 	}

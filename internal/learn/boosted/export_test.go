@@ -20,7 +20,7 @@ func TestTextHasItsColumns(t *testing.T) {
 	}
 	before := mustNew(t, state)
 	text, ok, err := Text(state)
-	if err != nil || !ok || !strings.Contains(text, "feature_names=an_age likes=golf an_age_\n") || !strings.HasSuffix(text, "pandas_categorical:[[\"b\",\"a\"]]\n") {
+	if err != nil || !ok || !strings.Contains(text, "feature_names=an_age likes=golf an_age_2\n") || !strings.HasSuffix(text, "pandas_categorical:[[\"b\",\"a\"]]\n") {
 		t.Fatalf("Text() = %s, %v, %v", text, ok, err)
 	}
 	alone, err := json.Marshal(textJSON{Model: text})

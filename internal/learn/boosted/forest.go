@@ -66,8 +66,8 @@ const (
 // coded is a feature as categorical splits see it: for each code the columns of
 // the sets that hold it.
 type coded struct {
-	value int
-	sets  map[int32][]uint32
+	value   int
+	members []uint64 // code<<32 | column, ascending
 }
 
 // scratch is the memory of one score.
@@ -181,8 +181,9 @@ func (f *forest) fillSets(values, columns []float64) {
 	for i := range f.coded {
 		// A code is truncated towards 0, so −0.5 is 0; NaN is no code.
 		if v := values[f.coded[i].value]; v > -1 && v <= math.MaxInt32 {
-			for _, id := range f.coded[i].sets[int32(v)] {
-				columns[id] = 0
+			code, members := uint64(int32(v)), f.coded[i].members
+			for at, _ := slices.BinarySearch(members, code<<32); at < len(members) && members[at]>>32 == code; at++ {
+				columns[uint32(members[at])] = 0
 			}
 		}
 	}

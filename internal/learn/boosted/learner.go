@@ -73,6 +73,9 @@ func (l *learner) StateJSON() (json.RawMessage, error) { return l.state.json() }
 // Bytes implements learn.Sizer.
 func (l *learner) Bytes() int {
 	n := len(l.state.source) + 32*len(l.forest.nodes)
+	for _, c := range l.forest.coded {
+		n += 8 * cap(c.members)
+	}
 	for _, c := range l.state.columns {
 		n += 128 + len(c.Name)
 		for _, category := range c.Categories {

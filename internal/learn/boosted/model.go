@@ -197,7 +197,7 @@ func (m *model) setObjective(objective string) error {
 	default:
 		return problemf("objective", "must be binary or cross_entropy, got %q: the output of others is no probability", name)
 	}
-	for _, p := range strings.Fields(params) {
+	for p := range strings.FieldsSeq(params) {
 		if v, ok := strings.CutPrefix(p, "sigmoid:"); ok {
 			sigma, err := strconv.ParseFloat(v, 64)
 			if err != nil || !(sigma > 0) || sigma > math.MaxFloat32 {

@@ -1,6 +1,8 @@
 package boosted
 
 import (
+	"sync"
+
 	"github.com/praetor-engine/praetor/internal/learn"
 )
 
@@ -38,17 +40,25 @@ type ratios []struct {
 	unout float64 // (d+1)/(d−i)
 }
 
-func newRatios(depth int) []ratios {
-	all := make([]ratios, depth+1)
-	for d := range all {
-		all[d] = make(ratios, d)
+// sharedRatios are those of the deepest tree so far. All models use them, as they take up to 4 MB.
+var sharedRatios struct {
+	sync.Mutex
+	all []ratios
+}
+
+func ratiosUpTo(depth int) []ratios {
+	s := &sharedRatios
+	s.Lock()
+	defer s.Unlock()
+	for d := len(s.all); d <= depth; d++ {
+		s.all = append(s.all, make(ratios, d))
 		for i := range d {
-			r := &all[d][i]
+			r := &s.all[d][i]
 			r.grow, r.keep = float64(i+1)/float64(d+1), float64(d-i)/float64(d+1)
 			r.unhot, r.unout = 1/r.grow, 1/r.keep
 		}
 	}
-	return all
+	return s.all[:depth+1]
 }
 
 // explanation is the memory of one explanation.
@@ -87,7 +97,7 @@ func newExplainer(f *forest, c *compiler, columns []Column, use []int) *explaine
 		}
 		e.addTree(f, c.counts, int(root), end)
 	}
-	e.ratios = newRatios(e.depth)
+	e.ratios = ratiosUpTo(e.depth)
 	return e
 }
 

@@ -21,13 +21,18 @@ func parseText(s string) (*model, error) {
 	if err != nil {
 		return nil, r.at(err)
 	}
-	for strings.HasPrefix(r.line, "Tree=") {
+	for codes := 0; strings.HasPrefix(r.line, "Tree="); {
 		if len(m.trees) == maxTrees {
 			return nil, r.at(problemf("", "has more than %d trees", maxTrees))
 		}
 		t, err := readTree(&r, len(m.names))
 		if err != nil {
 			return nil, r.at(fmt.Errorf("tree %d: %w", len(m.trees), err))
+		}
+		for i := range t.splits {
+			if codes += len(t.splits[i].codes); codes > maxCodes {
+				return nil, r.at(tooManyCodes())
+			}
 		}
 		m.trees = append(m.trees, t)
 	}
@@ -91,7 +96,7 @@ func (m *model) readHeader(r *lines) (trees int, err error) {
 	default:
 		return 0, problemf("version", "must be v2, v3 or v4, got %s", quote(v))
 	}
-	if err := m.setNames(strings.Split(keys["feature_names"], " ")); err != nil {
+	if err := m.setNames(strings.SplitN(keys["feature_names"], " ", maxFeatures+1)); err != nil {
 		return 0, err
 	}
 	for _, key := range []string{"num_class", "num_tree_per_iteration"} {
@@ -116,9 +121,16 @@ func (m *model) readHeader(r *lines) (trees int, err error) {
 		return 0, err
 	}
 	if sizes, ok := keys["tree_sizes"]; ok {
-		return len(strings.Fields(sizes)), nil
+		return countFields(sizes), nil
 	}
 	return -1, nil
+}
+
+func countFields(s string) (n int) {
+	for range strings.FieldsSeq(s) {
+		n++
+	}
+	return n
 }
 
 // readInfos reads feature_infos: "none", "[least:most]" or the codes "3:1:2" of
@@ -127,11 +139,10 @@ func (m *model) readInfos(s string) error {
 	if s == "" {
 		return nil
 	}
-	infos := strings.Split(s, " ")
-	if len(infos) != len(m.names) {
-		return problemf("feature_infos", "must be %d, one per feature, got %d", len(m.names), len(infos))
+	if n := 1 + strings.Count(s, " "); n != len(m.names) {
+		return problemf("feature_infos", "must be %d, one per feature, got %d", len(m.names), n)
 	}
-	for i, text := range infos {
+	for i, text := range strings.Split(s, " ") {
 		switch {
 		case text == "none":
 		case strings.HasPrefix(text, "["):

@@ -2,6 +2,7 @@ package boosted
 
 import (
 	"math"
+	"math/bits"
 	"strconv"
 	"strings"
 )
@@ -126,7 +127,7 @@ func (s *split) setThreshold(v float64) error {
 // [cat_boundaries[i], cat_boundaries[i+1]) of cat_threshold.
 func readSets(block map[string]string) ([][]int32, error) {
 	n, err := strconv.Atoi(block["num_cat"])
-	if err != nil || n < 0 || n > len(block["cat_boundaries"]) {
+	if err != nil || n < 0 || n > min(len(block["cat_boundaries"]), maxLeaves) {
 		return nil, problemf("num_cat", "must be one less than there are cat_boundaries, got %s", quote(block["num_cat"]))
 	}
 	bounds := make([]int, n+1)
@@ -142,12 +143,16 @@ func readSets(block map[string]string) ([][]int32, error) {
 	}
 	words := make([]uint32, last)
 	var large error
+	codes := 0
 	err = list(block, "cat_threshold", last, true, func(i int, v float64) {
 		if !(v >= 0 && v <= math.MaxUint32) || v != math.Trunc(v) {
 			large = problemf("cat_threshold", "must be a 32-bit word, got %v", v)
 			return
 		}
 		words[i] = uint32(v)
+		if codes += bits.OnesCount32(words[i]); codes > maxCodes && large == nil {
+			large = tooManyCodes()
+		}
 	})
 	if err != nil || large != nil {
 		return nil, firstError(err, large)

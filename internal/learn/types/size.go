@@ -1,6 +1,7 @@
 package types
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 
@@ -18,6 +19,8 @@ const (
 	// model may be a whole input.
 	entryBytes  = 300
 	weightBytes = 1000
+	// An item of a list in LightGBM's formats may be a whole column.
+	columnBytes = 128
 )
 
 // checkEntries refuses a state with more than maxEntries.
@@ -30,7 +33,8 @@ func checkEntries(state json.RawMessage) error {
 
 // ReadingBytes estimates the memory that New takes for a state, without making it.
 func (t *Type) ReadingBytes(state json.RawMessage) int64 {
-	return int64(entriesOf(state)) * int64(cmp.Or(t.EntryBytes, entryBytes))
+	items := bytes.Count(state, []byte{','}) + bytes.Count(state, []byte{'\\'}) // an escape may be a comma, or end a line
+	return max(int64(entriesOf(state))*int64(cmp.Or(t.EntryBytes, entryBytes)), int64(items)*int64(t.ItemBytes))
 }
 
 func entriesOf(state json.RawMessage) int {

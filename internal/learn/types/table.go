@@ -27,7 +27,7 @@ var table = map[decision.ModelType]*Type{
 	},
 	// The trees are grown by the ML worker: package training.
 	decision.GradientBoosted: {
-		New: boosted.New, Load: boosted.Load,
+		New: boosted.New, ItemBytes: columnBytes, Load: boosted.Load,
 	},
 	decision.ThompsonBandit: {
 		New: thompson.New, Load: thompson.Load, Train: thompson.Train, AlwaysLearns: true, Unlearns: true,

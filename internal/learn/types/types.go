@@ -20,6 +20,8 @@ type Type struct {
 	CheckSize func(state json.RawMessage) error
 	// EntryBytes is what New takes for each named entry of a state; 0: entryBytes.
 	EntryBytes int
+	// ItemBytes is what New may take for each item of a list and each line, also within a text.
+	ItemBytes int
 	// Load makes a learner from the configuration and a binary state.
 	Load func(spec learn.Spec, state string) (learn.Learner, error)
 	// Train fits the model; nil for types that cannot be trained.

@@ -27,8 +27,9 @@ func BodyMemory(memory int64) int64 {
 // may send many at once, and leave them unfinished. A body of firstRead bytes is free, as the
 // number of connections bounds those.
 //
-// One key gets half of the memory and one tenant three quarters, so that others find room. A
-// single body may be larger than these shares.
+// One key gets half of the memory and one tenant three quarters, so that others find room. All
+// without a key get an eighth together: they may be that tenant too. A single body may be larger
+// than these shares.
 type bodyBudget struct {
 	most    int64
 	used    atomic.Int64
@@ -41,10 +42,15 @@ type bodyBudget struct {
 // sender is who sends a body, as hashes: a request's strings end with the request.
 type sender struct{ tenant, key uint64 }
 
+const noKey = 0
+
 var senderSeed = maphash.MakeSeed()
 
 func senderOf(p *core.Principal) sender {
 	tenant := maphash.String(senderSeed, p.TenantID)
+	if p.KeyID == "" && p.Role != decision.RoleOperator {
+		return sender{tenant, noKey}
+	}
 	return sender{tenant, 31*tenant + maphash.String(senderSeed, p.KeyID) + 1}
 }
 
@@ -58,7 +64,11 @@ func (b *bodyBudget) take(from sender, has, n int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	key, tenant := b.held[from.key], b.held[from.tenant]
-	if b.used.Load()+n > b.most || key > has && key+n > b.most/2 || tenant > has && tenant+n > b.most/4*3 {
+	ofKey := b.most / 2
+	if from.key == noKey {
+		ofKey = b.most / 8
+	}
+	if b.used.Load()+n > b.most || key > has && key+n > ofKey || tenant > has && tenant+n > b.most/4*3 {
 		b.refused.Inc()
 		return false
 	}

@@ -16,6 +16,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/praetor-engine/praetor/internal/engine/core"
+
 	"github.com/rs/zerolog"
 )
 
@@ -365,5 +367,16 @@ func TestTheLargestBodyLeavesRoomOnASmallNode(t *testing.T) {
 	b := &bodyBudget{most: BodyMemory(512 << 20), refused: prometheus.NewCounter(prometheus.CounterOpts{})}
 	if !b.take(sender{1, 2}, 0, maxImport) || !b.take(sender{3, 4}, 0, 16<<20) {
 		t.Errorf("got no room beside %d bytes, want some for another tenant", b.used.Load())
+	}
+}
+
+func TestATenantAndBodiesWithoutAKeyLeaveRoom(t *testing.T) {
+	b := &bodyBudget{most: 64 << 20, refused: prometheus.NewCounter(prometheus.CounterOpts{})}
+	for _, p := range []core.Principal{{TenantID: "a", KeyID: "1"}, {TenantID: "a", KeyID: "2"}, {}, {TenantID: "public"}} {
+		for b.take(senderOf(&p), 0, 64<<10) {
+		}
+	}
+	if !b.take(senderOf(&core.Principal{TenantID: "b", KeyID: "3"}), 0, 8<<20) {
+		t.Errorf("%d bytes are taken, want an eighth left", b.used.Load())
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -23,7 +24,8 @@ import (
 // concurrent use and reuses connections.
 type Client struct {
 	guard     *guard
-	http      *http.Client
+	transport *http.Transport // the pattern of the pools
+	pools     sync.Map        // *http.Client by Request.owner: slow calls of one tenant must not take all connections to a host
 	allowHTTP bool
 	maxBody   int64
 }
@@ -38,17 +40,26 @@ func NewClient(o Options) (*Client, error) {
 	if o.MaxBody <= 0 {
 		o.MaxBody = DefaultMaxBody
 	}
-	return &Client{
-		guard: g, allowHTTP: o.AllowHTTP, maxBody: o.MaxBody,
-		http: &http.Client{
-			Transport:     o.transport(g),
+	return &Client{guard: g, transport: o.transport(g), allowHTTP: o.AllowHTTP, maxBody: o.MaxBody}, nil
+}
+
+func (c *Client) pool(owner string) *http.Client {
+	pool, known := c.pools.Load(owner)
+	if !known {
+		pool, _ = c.pools.LoadOrStore(strings.Clone(owner), &http.Client{
+			Transport:     c.transport.Clone(),
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		},
-	}, nil
+		})
+	}
+	return pool.(*http.Client)
 }
 
 // Close closes idle connections; those of calls under way close after them.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+func (c *Client) Close() {
+	for _, pool := range c.pools.Range {
+		pool.(*http.Client).CloseIdleConnections()
+	}
+}
 
 // Request is one call.
 type Request struct {
@@ -61,7 +72,8 @@ type Request struct {
 	// of it is read, and none stored.
 	IgnoreBody bool
 
-	turn func(context.Context) error // waits before more than smallAnswer is read; may be nil
+	owner string                      // the tenant of a score; webhooks have none, as they take turns
+	turn  func(context.Context) error // waits before more than smallAnswer is read; may be nil
 }
 
 // Response is what the endpoint answered, redirects and errors included.
@@ -113,7 +125,7 @@ func (c *Client) Do(ctx context.Context, r *Request) (*Response, error) {
 		req.Header[name] = values
 	}
 	end := trace.Call(req)
-	res, err := c.http.Do(req)
+	res, err := c.pool(r.owner).Do(req)
 	end(err)
 	if err != nil {
 		return nil, classify(ctx, call, err)

@@ -44,7 +44,7 @@ const (
 	idleTimeout      = 90 * time.Second
 	maxConnsPerHost  = 64
 	maxIdlePerHost   = 16
-	maxIdle          = 256
+	maxIdle          = 64 // of one tenant
 )
 
 // guard compiles the rules; its error names every entry at fault under "allow".

@@ -125,13 +125,13 @@ func (s *Scorer) ask(ctx context.Context, c *external.Config, q *Query) Answer {
 	if c.Token != "" {
 		header["Authorization"] = []string{"Bearer " + string(c.Token)}
 	}
-	leave := func() {}
+	owner, leave := s.Owner(q.TenantID), func() {}
 	defer func() { leave() }() // when the answer is decoded
 	turn := func(call context.Context) (err error) {
-		leave, err = s.turns.take(call, s.Owner(q.TenantID))
+		leave, err = s.turns.take(call, owner)
 		return err
 	}
-	res, err := s.client.Do(ctx, &Request{Method: http.MethodPost, URL: c.URL, Header: header, Body: body, Timeout: c.Timeout, turn: turn})
+	res, err := s.client.Do(ctx, &Request{Method: http.MethodPost, URL: c.URL, Header: header, Body: body, Timeout: c.Timeout, owner: owner, turn: turn})
 	if err != nil {
 		return degraded(c, q, err)
 	}

@@ -341,3 +341,28 @@ func TestACallerWithoutTimeOpensNoBreaker(t *testing.T) {
 		t.Errorf("the next caller got %+v, want the endpoint's score", a)
 	}
 }
+
+func TestTenantsDoNotShareTheConnectionsToAHost(t *testing.T) {
+	var arrived, done sync.WaitGroup
+	release := make(chan struct{})
+	host := serve(t, "127.0.0.1:0", func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Tenant-Id") == "" {
+			arrived.Done()
+			<-release
+		}
+		io.WriteString(w, `{"scores":[{"offerId":"a","score":0.75}]}`)
+	})
+	s := newScorer(t)
+	arrived.Add(maxConnsPerHost)
+	for range maxConnsPerHost {
+		done.Go(func() {
+			s.client.Do(t.Context(), &Request{Method: http.MethodPost, URL: host.URL, Timeout: time.Minute, owner: "slow"})
+		})
+	}
+	arrived.Wait()
+	if a := s.Score(t.Context(), config(t, host.URL, `,"timeoutMs":5000`), query("a")); a.Degraded {
+		t.Errorf("Score = %+v, want the endpoint's", a)
+	}
+	close(release)
+	done.Wait()
+}

@@ -21,6 +21,7 @@ type Decision struct {
 	Candidates []Candidate  // in the order of the request, which breaks ties
 	Choice     int          // of the candidates
 	Reward     float64
+	Paid       bool // rewards are amounts: a candidate may earn its Value
 }
 
 // Candidate is what could have been chosen.

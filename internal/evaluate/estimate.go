@@ -23,6 +23,8 @@ type Sample struct {
 	Unknown float64
 	// Highest is the greatest weight that the decision could have had, 0: Weight.
 	Highest float64
+	// Possible is a reward that the policy may earn, also if the log has none so high; 0: not known.
+	Possible float64
 	// Predicted is the reward model's expectation of what was chosen, Expected that of
 	// the policy, and Guessed the part of Expected that comes from Unknown; of DR alone.
 	Predicted, Expected, Guessed float64
@@ -93,21 +95,25 @@ func (r *ratio) stdErr(value float64) float64 {
 // possible, with some reward.
 type unseen struct{ u, v float64 }
 
-// unseen returns that decision with the lowest and with the highest reward seen, or 0. One
+// unseen returns that decision with the lowest and with the highest reward, or 0. One
 // success of a large weight may make up much of the truth, and a log without it gives an
-// estimate that is too low and looks certain. Replay has no weights, and the reward model of
-// DR knows what to expect of that decision.
+// estimate that is too low and looks certain. Replay of 0 and 1 has Wilson's interval, and the reward
+// model of DR knows what to expect of that decision once it has seen some large rewards.
 func (r *ratio) unseen(estimator string, samples []Sample) (low, high unseen) {
-	if estimator != IPS && estimator != SNIPS {
+	least, greatest := rewards(samples)
+	large := count(samples, func(s *Sample) bool { return s.Target >= leastChance && s.Reward > greatest/2 })
+	switch {
+	case estimator == Logged, estimator == DR && large >= leastSamples, estimator == Replay && binary(samples):
 		return
+	case estimator == Replay:
+		return unseen{least, 1}, unseen{greatest, 1}
 	}
 	most := 0.0
 	for i := range samples {
 		most = max(most, samples[i].Weight(), samples[i].Highest)
 	}
-	least, greatest := rewards(samples)
 	v := most
-	if estimator == IPS {
+	if estimator != SNIPS {
 		v = sum(r.v) / float64(len(r.v))
 	}
 	return unseen{most * least, v}, unseen{most * greatest, v}
@@ -241,10 +247,10 @@ func widen(e *Estimate, samples []Sample) {
 	}
 }
 
-// rewards returns the lowest and the highest reward, 0 included.
+// rewards returns the lowest and the highest reward that is seen or possible, 0 included.
 func rewards(samples []Sample) (low, high float64) {
 	for i := range samples {
-		low, high = min(low, samples[i].Reward), max(high, samples[i].Reward)
+		low, high = min(low, samples[i].Reward), max(high, samples[i].Reward, samples[i].Possible)
 	}
 	return low, high
 }
@@ -265,7 +271,7 @@ func effective(weights []float64) (n, most float64) {
 
 func binary(samples []Sample) bool {
 	for i := range samples {
-		if r := samples[i].Reward; r != 0 && r != 1 {
+		if r := samples[i].Reward; r != 0 && r != 1 || samples[i].Possible > 1 {
 			return false
 		}
 	}

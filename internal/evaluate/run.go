@@ -38,8 +38,11 @@ const (
 	leastEffective  = 100
 	leastCustomers  = 50
 	fewDecisions    = 100
-	largeCustomer   = 0.1 // of the decisions
-	weightStdErrs   = 4   // of the mean weight from 1
+	leastChance     = 0.01 // of a candidate whose value counts as a possible reward
+	fewRewards      = 5    // of an offer
+	largeOffer      = 0.05 // of the policy's choices
+	largeCustomer   = 0.1  // of the decisions
+	weightStdErrs   = 4    // of the mean weight from 1
 	// mostWeight times the root of the number of decisions is the highest weight: one
 	// decision then moves an estimate by about its standard error at most.
 	mostWeight = 1
@@ -73,6 +76,7 @@ func Run(ctx context.Context, decisions []Decision, p Policy, estimators []strin
 	}
 	r.warn(samples, audience)
 	r.warnOfRepeats(kept, chances)
+	r.warnOfRareAmounts(kept, chances)
 	return r, nil
 }
 
@@ -95,6 +99,9 @@ func (r *Report) sample(ctx context.Context, decisions []Decision, p Policy, mos
 		r.Agreement += samples[i].Target
 		limit := limit(d, most)
 		for c, chance := range chances[i] {
+			if value := d.Candidates[c].Value; d.Paid && value != nil && chance >= leastChance {
+				samples[i].Possible = max(samples[i].Possible, *value)
+			}
 			if rare(d, c, chance, limit) {
 				samples[i].Unknown += chance
 				if c == d.Choice {
@@ -217,6 +224,31 @@ func count(samples []Sample, f func(*Sample) bool) (n int) {
 		}
 	}
 	return n
+}
+
+// warnOfRareAmounts warns if the policy would often choose offers that have had hardly a reward.
+// With amounts, the other offers do not show what these can earn.
+func (r *Report) warnOfRareAmounts(decisions []Decision, chances [][]float64) {
+	if len(decisions) == 0 || !decisions[0].Paid || !r.supported() {
+		return
+	}
+	rewards, share := map[string]int{}, 0.0
+	for i := range decisions {
+		if d := &decisions[i]; d.Reward > 0 {
+			rewards[d.Candidates[d.Choice].OfferID]++
+		}
+	}
+	for i := range decisions {
+		for c, chance := range chances[i] {
+			if rewards[decisions[i].Candidates[c].OfferID] < fewRewards {
+				share += chance / float64(len(decisions))
+			}
+		}
+	}
+	if share >= largeOffer {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%.0f %% of the policy's choices are offers with fewer than %d rewards in the log: "+
+			"one large amount more or less can reverse the verdict", 100*share, fewRewards))
+	}
 }
 
 // manyRepeats is the difference in repeats, as a share of all decisions, from which a report warns.

@@ -358,3 +358,37 @@ func TestAWarningOfRepeats(t *testing.T) {
 		}
 	}
 }
+
+// A loan of 500 sells to 0.6 %, and the log shows it in a tenth of 1500 decisions: often none is sold.
+func TestRareLargeAmounts(t *testing.T) {
+	const runs, truth = 100, 3.0
+	rng, covered, warned := rand.New(rand.NewPCG(5, 6)), map[string]int{}, 0
+	candidates := []Candidate{{OfferID: "loan", Propensity: 0.1, Value: new(500.0)}, {OfferID: "card", Propensity: 0.9, Value: new(10.0)}}
+	for range runs {
+		log := make([]Decision, 1500)
+		for i := range log {
+			log[i] = Decision{ID: fmt.Sprint(i), Candidates: candidates, Choice: min(rng.IntN(10), 1), Paid: true}
+			if d := &log[i]; rng.Float64() < []float64{0.006, 0.12}[d.Choice] {
+				d.Reward = candidates[d.Choice].value()
+			}
+		}
+		r, err := Run(t.Context(), log, firstCandidate{}, Estimators[1:])
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, e := range r.Estimates {
+			if e.Interval.Lower <= truth && truth <= e.Interval.Upper {
+				covered[e.Estimator]++
+			}
+		}
+		if contains(r.Warnings, "one large amount") {
+			warned++
+		}
+	}
+	t.Log(covered, warned)
+	for _, name := range Estimators[1:] {
+		if covered[name] < 93 || warned < 95 {
+			t.Errorf("%s covers the truth in %d of %d logs, and %d have a warning", name, covered[name], runs, warned)
+		}
+	}
+}

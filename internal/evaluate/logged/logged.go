@@ -383,6 +383,9 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 		l.log.Immature++
 		return false
 	}
+	for _, reward := range o.Rewards {
+		d.Paid = d.Paid || reward.Conversion
+	}
 	chosen, counted, other := d.Candidates[d.Choice].OfferID, 0, 0
 	gain, cost, reportsShown := 0.0, 0.0, o.Answered
 	for i := range l.outcomes[d.ID] {

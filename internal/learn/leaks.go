@@ -98,7 +98,9 @@ func (l *Leaks) Count(o *decision.Outcome, ex *Example) {
 		l.changed.add(name, ex.Positive)
 	}
 	for _, name := range slices.Concat(a.Added, a.AddedToOffer) {
-		l.added.add(name, ex.Positive)
+		if ex.Row.Get(name) == nil && ex.Offer.Get(name) == nil { // or the ranking had it too, in its other place
+			l.added.add(name, ex.Positive)
+		}
 	}
 	decided := func(f decision.Field) bool {
 		return !slices.Contains(OfferFields, f.Name) && !strings.HasPrefix(f.Name, "interaction.")

@@ -63,6 +63,9 @@ func (r *Retrainer) find() {
 	}
 }
 
+// clockWasAhead is how far in the future a time must be to come from a wrong clock. It delays no training.
+const clockWasAhead = 2 * time.Minute
+
 // Due reports whether a model's schedule came round since it was last trained,
 // changed, or tried.
 func (r *Retrainer) Due(rec *catalogue.ModelRecord, now time.Time) bool {
@@ -73,11 +76,13 @@ func (r *Retrainer) Due(rec *catalogue.ModelRecord, now time.Time) bool {
 	if s == nil {
 		return false
 	}
-	from := time.UnixMilli(int64(max(rec.LastTrainedAt, rec.UpdatedAt))).UTC()
-	if t, ok := r.Tried[rec.ID]; ok && t.After(from) {
-		from = t
+	from := time.Unix(0, 0)
+	for _, t := range [...]time.Time{time.UnixMilli(int64(rec.LastTrainedAt)), time.UnixMilli(int64(rec.UpdatedAt)), r.Tried[rec.ID]} {
+		if t.After(from) && t.Sub(now) < clockWasAhead {
+			from = t
+		}
 	}
-	return !s.Next(from).After(now)
+	return !s.Next(from.UTC()).After(now)
 }
 
 // rests reports whether a model is paused or archived.

@@ -44,5 +44,5 @@ func (c *Audit) Verify(ctx context.Context, opts ...Option) (api.AuditVerificati
 // Export copies the whole audit log to w, oldest entry first, as ndjson or
 // csv. An error means that what w got is not complete.
 func (c *Audit) Export(ctx context.Context, format string, w io.Writer, opts ...Option) error {
-	return c.download(ctx, call{method: http.MethodGet, path: auditPath + "/export", query: url.Values{"format": {format}}, safe: true}, opts, w)
+	return c.download(ctx, call{method: http.MethodGet, path: auditPath + "/export", query: url.Values{"format": {format}}, safe: true, minIndex: c.written.Load()}, opts, w)
 }

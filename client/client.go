@@ -352,16 +352,12 @@ func decode(r *call, answer []byte, out any) error {
 	return nil
 }
 
-// download makes the call once and copies the answer to w as it comes.
+// download makes the call at the first node that answers, and copies the answer to w as it comes.
 func (c *conn) download(ctx context.Context, r call, opts []Option, w io.Writer) error {
 	for _, opt := range opts {
 		opt(&r)
 	}
-	req, err := c.request(ctx, c.at.Load(), &r, nil)
-	if err != nil {
-		return fmt.Errorf("client: %s %s: %w", r.method, r.path, err)
-	}
-	resp, err := c.http.Do(req)
+	resp, err := c.firstAnswer(ctx, &r)
 	if err != nil {
 		return fmt.Errorf("client: %s %s: %w", r.method, r.path, err)
 	}
@@ -378,6 +374,22 @@ func (c *conn) download(ctx context.Context, r call, opts []Option, w io.Writer)
 		return fmt.Errorf("client: %s %s: %w", r.method, r.path, err)
 	}
 	return nil
+}
+
+// firstAnswer sends a request without a body to one node after the other, until one answers.
+func (c *conn) firstAnswer(ctx context.Context, r *call) (*http.Response, error) {
+	for attempt := 1; ; attempt++ {
+		at := c.at.Load()
+		req, err := c.request(ctx, at, r, nil)
+		if err != nil {
+			return nil, err
+		}
+		resp, err := c.http.Do(req)
+		if err == nil || ctx.Err() != nil || attempt == len(c.bases) {
+			return resp, err
+		}
+		c.leave(at)
+	}
 }
 
 // once sends the request. Exactly one of answer, failure and err is set; a

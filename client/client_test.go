@@ -855,6 +855,22 @@ func TestAHungNodeIsLeft(t *testing.T) {
 	}
 }
 
+func TestADownloadGoesToTheNextNode(t *testing.T) {
+	broken := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer broken.Close()
+	good := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "rows") }))
+	defer good.Close()
+	c, err := New(DefaultConfig(broken.URL+","+good.URL, "prk_test"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	var got strings.Builder
+	if err := c.download(t.Context(), call{method: http.MethodGet, path: "/"}, nil, &got); err != nil || got.String() != "rows" {
+		t.Errorf("got %q, %v, want the answer of the second node", got.String(), err)
+	}
+}
+
 func TestContextEndsTheWait(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -33,6 +33,7 @@ type Rules struct {
 	Bounded      bool // command.LevelBounded
 	OfferNumbers bool // command.LevelOfferNumbers
 	Terms        bool // command.LevelTerms
+	LateNumbers  bool // command.LevelLateNumbers
 }
 
 // Replay is outcomes to be observed again, in log order.

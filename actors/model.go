@@ -244,6 +244,7 @@ type leveled interface {
 	SetBounded(bool)
 	SetOfferNumbers(bool)
 	SetTerms(bool)
+	SetLateNumbers(bool)
 }
 
 // follow sets which levels of the log the learner may use.
@@ -252,6 +253,7 @@ func (a *modelActor) follow(r Rules) {
 		l.SetBounded(r.Bounded)
 		l.SetOfferNumbers(r.OfferNumbers)
 		l.SetTerms(r.Terms)
+		l.SetLateNumbers(r.LateNumbers)
 	}
 }
 

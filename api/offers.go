@@ -13,6 +13,8 @@ type OfferFigures struct {
 	CIUpper float64  `json:"ciUpper"`
 	// DesignEffect is by how much customers who return raise the variance of the rate; the interval has it.
 	DesignEffect float64 `json:"designEffect"`
+	// Silent are the responses that nobody sent: decisions whose silence counts as a no.
+	Silent uint64 `json:"silent,omitempty"`
 	// Doubts is nil where no outcome puts the rate in doubt.
 	Doubts *OfferDoubts `json:"doubts,omitempty"`
 }

@@ -1905,6 +1905,7 @@ paths:
         Each outcome is recorded by itself; what is wrong with one is an entry of `errors`. A duplicate is neither a success nor a failure.
         The body may also be an array of outcomes, or one outcome a line (`application/x-ndjson`), as collectors of events send them. A line that is not JSON is an entry of `errors`, too.
       parameters:
+        - {name: partial, in: query, description: "with false the answer is 504 if an outcome failed that another try may record. For senders that read only the status; the outcomes need idempotency keys", schema: {type: boolean, default: true}}
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -6800,6 +6801,7 @@ components:
         ciLower: {type: number, format: double, description: "of the rate, Wilson's interval at 95 %; 0 to 1 without a rate"}
         ciUpper: {type: number, format: double}
         designEffect: {type: number, format: double, description: "by how much customers who return raise the variance of the rate, at least 1; the interval is that of so many times fewer outcomes"}
+        silent: {type: integer, format: int64, description: "the responses that nobody sent: decisions whose silence counts as a no. Absent where there are none"}
         doubts: {$ref: "#/components/schemas/OfferDoubts"}
     OfferDoubts:
       type: object

@@ -1,6 +1,7 @@
 package catalogue
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -15,6 +16,8 @@ type Unjoined struct {
 	*decision.Outcome
 	// First is when the first outcome of its decision was recorded, Now when this one is.
 	First, Now decision.Time
+	// EarlierFamily is that of its decision's earlier outcomes, "" if it is not known.
+	EarlierFamily string
 }
 
 // CountLate counts an outcome for the active experiments if it came after its decision's reward window.
@@ -31,7 +34,7 @@ func (u Unjoined) CountLate(c *Catalogue, tenantID string, windowOf func(modelID
 	} else if c.mayBeMoney(u.Outcome) {
 		l.Uncounted = u.ConversionValue
 	}
-	modelID = t.decider(u.Outcome)
+	modelID = t.decider(u.ModelID, cmp.Or(u.Family, u.EarlierFamily))
 	for _, x := range t.active {
 		i, hash := x.placeOf(u.Outcome, c.settings.Level)
 		if i < 0 {
@@ -74,14 +77,14 @@ func (u Unjoined) decided(window decision.Time, forgotten bool) (at decision.Tim
 }
 
 // decider returns the model that an outcome names, else the champion or the only model of its family.
-func (t *tenant) decider(o *decision.Outcome) string {
-	if o.ModelID != "" || o.Family == "" {
-		return o.ModelID
+func (t *tenant) decider(modelID, family string) string {
+	if modelID != "" || family == "" {
+		return modelID
 	}
-	if f := t.families[o.Family]; f != nil && len(f.members) == 1 {
+	if f := t.families[family]; f != nil && len(f.members) == 1 {
 		return f.members[0]
 	}
-	return t.champion(o.Family)
+	return t.champion(family)
 }
 
 // forgot reports whether an outcome is of a decision with a client's id that is not remembered any more.

@@ -15,7 +15,7 @@ func buyLate(c *Catalogue, customers int, decided decision.Time) {
 			CustomerID: "m0" + strconv.Itoa(i), ModelID: "m0", DecisionID: "own", At: valueEnd, Type: "accept", Class: decision.Positive,
 			ConversionValue: 100, HasValue: true, Earlier: []decision.OutcomeKind{{Type: decision.NoResponse, Class: decision.Neutral}},
 		}
-		Unjoined{&o, decided + valueWindow, valueEnd}.CountLate(c, "t", func(string) (decision.Time, bool) { return valueWindow, true })
+		Unjoined{Outcome: &o, First: decided + valueWindow, Now: valueEnd}.CountLate(c, "t", func(string) (decision.Time, bool) { return valueWindow, true })
 	}
 }
 

@@ -36,7 +36,7 @@ func shop(c *Catalogue, rng *rand.Rand, decisions int, rates [2]float64, p payme
 		o.Earlier = []decision.OutcomeKind{{Type: o.Type, Class: o.Class}}
 		o.Type, o.Class, o.ConversionValue, o.Joined = p.kind, p.class, p.value, !p.late
 		if c.CountOutcome("t", &o, valueWindow, at); p.late {
-			Unjoined{&o, 2 * valueWindow, valueEnd}.CountLate(c, "t", func(string) (decision.Time, bool) { return valueWindow, true })
+			Unjoined{Outcome: &o, First: 2 * valueWindow, Now: valueEnd}.CountLate(c, "t", func(string) (decision.Time, bool) { return valueWindow, true })
 		}
 	}
 }

@@ -127,7 +127,7 @@ func TestImportsOfAnExperiment(t *testing.T) {
 			o.At = 10 * valueWindow // is open at the pause
 			c.CountOutcome("t", &o, valueWindow, 1000)
 			o.DecisionID, o.Earlier = "own", []decision.OutcomeKind{{Type: decision.NoResponse, Class: decision.Neutral}}
-			Unjoined{&o, 2 * valueWindow, valueEnd}.CountLate(c, "t", func(string) (decision.Time, bool) { return valueWindow, true })
+			Unjoined{Outcome: &o, First: 2 * valueWindow, Now: valueEnd}.CountLate(c, "t", func(string) (decision.Time, bool) { return valueWindow, true })
 		}
 		if level < levelImports && c.CaptureExperiments()[0].doc.Imports != nil {
 			t.Errorf("level %d: got imports in the snapshot, want none", level)

@@ -61,6 +61,22 @@ func TestLateAnswersAreShown(t *testing.T) {
 	})
 }
 
+func TestALateAnswerThatNamesNoModel(t *testing.T) {
+	t.Parallel()
+	withBothIDs(t, func(t *testing.T, clientIDs bool) {
+		n := fresh(t, quick).naming(clientIDs)
+		a, b := n.windowed("a", decision.ContextualBandit, "f", "1h"), n.windowed("b", decision.ContextualBandit, "g", "1h")
+		id := strings.Clone(n.answer(scoring.Request{ModelID: a.ID, DecisionID: n.decisionID(), CustomerID: "c", Offers: []scoring.Offer{travel}}).DecisionID)
+		n.Outcomes.RecordSilence(n.ctx, now()+2*oneHour)
+		n.record(machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, CustomerID: "c", Type: "accept"}})
+		for model, want := range map[string]uint64{a.ID: 1, b.ID: 0} {
+			if r, err := n.Monitoring.Report(n.tenant, model, 7, now()); err != nil || r.Total.LatePositives != want {
+				t.Errorf("got %d late yeses, %v, want %d", r.Total.LatePositives, err, want)
+			}
+		}
+	})
+}
+
 // Without silence nothing is recorded of a decision before its answer.
 func TestAForgottenDecisionIsNoSample(t *testing.T) {
 	t.Parallel()

@@ -61,14 +61,15 @@ func (m *Machine) audience(t *tenantRuntime, families ...string) []*Model {
 
 func (mr *Model) guest() bool { return len(mr.spec.Filter.Families) > 0 }
 
-// survey finds a tenant's guests, and what its outcomes cost, when models have changed.
+// survey finds a tenant's guests and families, and what its outcomes cost, when models have changed.
 func (m *Machine) survey(t *tenantRuntime) {
 	if t.surveyed == m.Directory.ModelChanges() {
 		return
 	}
-	t.surveyed, t.guests, t.audience = m.Directory.ModelChanges(), nil, nil
+	t.surveyed, t.guests, t.families, t.audience = m.Directory.ModelChanges(), nil, nil, nil
 	learners, largest := 0, 0
 	for _, mr := range t.models {
+		t.families.Add(mr.spec.Family)
 		if mr.guest() {
 			t.guests = append(t.guests, mr)
 		}

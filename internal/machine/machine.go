@@ -23,6 +23,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/event"
 	"github.com/praetor-engine/praetor/internal/history"
 	"github.com/praetor-engine/praetor/internal/idempotency"
+	"github.com/praetor-engine/praetor/internal/labels"
 	"github.com/praetor-engine/praetor/internal/monitor"
 	"github.com/praetor-engine/praetor/internal/part/lake"
 	"github.com/praetor-engine/praetor/internal/pending"
@@ -87,8 +88,9 @@ type tenantRuntime struct {
 	models map[string]*Model
 	// guests also learn from other families than their own; see survey.
 	guests   []*Model
-	audience []*Model // the memory of Machine.audience
-	surveyed uint64   // Directory.ModelChanges at that time
+	families labels.Families // see survey
+	audience []*Model        // the memory of Machine.audience
+	surveyed uint64          // Directory.ModelChanges at that time
 	// batch has what this entry recorded so far; the first sent of it went to
 	// the actors, which share it and read only.
 	batch []decision.Outcome

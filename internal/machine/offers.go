@@ -46,7 +46,8 @@ func (m *Machine) countLate(ctx *entryContext, t *tenantRuntime, o *decision.Out
 	window := func(id string) (decision.Time, bool) {
 		return m.Directory.silent.Window(id, t.models[id].spec), m.Directory.silent.Has(t.ID, t.models[id].spec.Family)
 	}
-	u := catalogue.Unjoined{Outcome: o, First: m.Labels.First(t.Ordinal, o), Now: ctx.at}
+	m.survey(t)
+	u := catalogue.Unjoined{Outcome: o, First: m.Labels.First(t.Ordinal, o), Now: ctx.at, EarlierFamily: m.Labels.Family(t.Ordinal, o, t.families, m.Catalogue.Settings().Level)}
 	if id := u.CountLate(m.Catalogue, t.ID, window); id != "" {
 		m.Monitor.Late(t.ID, t.models[id].ID, ctx.at) // the outcome's own text is part of the log entry
 	}

@@ -13,13 +13,13 @@ import (
 // that it keeps, the newest day, its names (id and name, by id), and its series in their
 // order: offer, category, channel, and the days, each as the distance to the one before
 // and its counts. In groupedVersion the grouped days follow the days of each series: the
-// date, a bit for each group that has outcomes, the counts of these, with hasDoubts the doubts, and
-// with hasTiming the timing.
+// date, a bit for each group that has outcomes, the counts of these, with hasDoubts the doubts,
+// with hasTiming the timing, and with hasSilent the silences.
 // It is written only where there are groups, so that older builds read the store below Level.
 const version, groupedVersion = 1, 2
 
 // The bits after those of the groups.
-const hasDoubts, hasTiming = 1 << groupCount, 2 << groupCount
+const hasDoubts, hasTiming, hasSilent = 1 << groupCount, 2 << groupCount, 4 << groupCount
 
 // The encoded sizes of the smallest of each.
 const (
@@ -102,7 +102,10 @@ func (s *series) appendGroups(b []byte) []byte {
 				used |= 1 << group
 			}
 		}
-		if d.doubts != (doubts{}) {
+		if d.doubts.silent > 0 {
+			used |= hasSilent
+		}
+		if d.doubts.some() {
 			used |= hasDoubts
 		}
 		if d.timing != (timing{}) {
@@ -119,6 +122,9 @@ func (s *series) appendGroups(b []byte) []byte {
 		}
 		if used&hasTiming != 0 {
 			b = d.timing.append(b)
+		}
+		if used&hasSilent != 0 {
+			b = wire.AppendUvarint(b, uint64(d.doubts.silent))
 		}
 	}
 	return b
@@ -204,6 +210,9 @@ func (t *tenant) readGroups(r *wire.Reader, one *series) {
 		}
 		if used&hasTiming != 0 {
 			d.timing = readTiming(r)
+		}
+		if used&hasSilent != 0 {
+			d.doubts.silent = uint32(r.Uvarint())
 		}
 		one.grouped = append(one.grouped, d)
 		t.sum += d.sum(one.hash)

@@ -17,6 +17,9 @@ const levelDoubts = 11
 // levelAfterNo is the level from which a yes after a no of its decision is counted or doubted, whatever the customer did before.
 const levelAfterNo = 21
 
+// levelSilent is the level from which the silences among the responses are counted.
+const levelSilent = 22
+
 // furtherYes reports whether the outcome is certainly a yes to another offer of a page than the one that was
 // answered first: the customer saw this offer and has never given it that answer.
 func furtherYes(o *decision.Outcome, level uint8) bool {
@@ -32,11 +35,17 @@ func follows(o *decision.Outcome, outcomeType string) bool {
 	return slices.ContainsFunc(o.Earlier, func(k decision.OutcomeKind) bool { return k.Type == outcomeType })
 }
 
-// doubts are api.OfferDoubts of one day.
-type doubts struct{ repeatedPositives, uncountedPositives, repeatedImpressions uint32 }
+// doubts are api.OfferDoubts of one day, and its silences: an offer without them is in doubt next to one with many.
+type doubts struct{ repeatedPositives, uncountedPositives, repeatedImpressions, silent uint32 }
+
+// some reports whether there are api.OfferDoubts.
+func (d doubts) some() bool { return d != doubts{silent: d.silent} }
 
 func doubtsOf(o *decision.Outcome, impression bool, level uint8) (d doubts) {
 	positive, again := o.Class == decision.Positive, follows(o, o.Type)
+	if level >= levelSilent && o.Type == decision.NoResponse {
+		d.silent = countsOf(o, impression).Responses
+	}
 	if positive && o.DecisionID == "" && o.Before.Positives > 0 {
 		d.repeatedPositives = 1
 	}
@@ -52,7 +61,7 @@ func doubtsOf(o *decision.Outcome, impression bool, level uint8) (d doubts) {
 }
 
 func (d doubts) plus(o doubts) doubts {
-	return doubts{d.repeatedPositives + o.repeatedPositives, d.uncountedPositives + o.uncountedPositives, d.repeatedImpressions + o.repeatedImpressions}
+	return doubts{d.repeatedPositives + o.repeatedPositives, d.uncountedPositives + o.uncountedPositives, d.repeatedImpressions + o.repeatedImpressions, d.silent + o.silent}
 }
 
 // minus takes away what there is of o.
@@ -60,6 +69,7 @@ func (d doubts) minus(o doubts) doubts {
 	d.repeatedPositives -= min(d.repeatedPositives, o.repeatedPositives)
 	d.uncountedPositives -= min(d.uncountedPositives, o.uncountedPositives)
 	d.repeatedImpressions -= min(d.repeatedImpressions, o.repeatedImpressions)
+	d.silent -= min(d.silent, o.silent)
 	return d
 }
 
@@ -71,7 +81,7 @@ func (d doubts) append(b []byte) []byte {
 }
 
 func readDoubts(r *wire.Reader) doubts {
-	return doubts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint())}
+	return doubts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint()), 0}
 }
 
 // mixDoubts is the part of a day's doubts in the digest.
@@ -79,11 +89,11 @@ func (d *groupedDay) mixDoubts(place uint64) uint64 {
 	if d.doubts == (doubts{}) {
 		return 0
 	}
-	return mix(^place, d.date, d.doubts.repeatedPositives, d.doubts.uncountedPositives, d.doubts.repeatedImpressions)
+	return mix(^place+uint64(d.doubts.silent)<<32, d.date, d.doubts.repeatedPositives, d.doubts.uncountedPositives, d.doubts.repeatedImpressions)
 }
 
 func (f *Figures) doubt(d doubts) {
-	if d == (doubts{}) {
+	if f.Silent += uint64(d.silent); !d.some() {
 		return
 	}
 	if f.Doubts == nil {

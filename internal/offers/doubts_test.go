@@ -42,3 +42,22 @@ func TestDoubtsAndFurtherYesesAreReplicatedState(t *testing.T) {
 		}
 	}
 }
+
+func TestSilencesAreCountedFromTheirLevel(t *testing.T) {
+	silence := outcome("a", "", "", decision.NoResponse, decision.Negative, start)
+	silence.DecisionID = "d"
+	for level, want := range map[uint8]uint64{levelSilent - 1: 0, levelSilent: 2} {
+		s := New()
+		for _, o := range []*decision.Outcome{silence, silence, silence, outcome("a", "", "", "dismiss", decision.Negative, start)} {
+			s.Record("t", o, false, start, level)
+		}
+		s.Undo("t", silence, false, level)
+		restored, err := Restore(string(s.Capture().Append(nil)))
+		if err != nil || !bytes.Equal(restored.Digest(nil), s.Digest(nil)) {
+			t.Fatalf("level %d: another state after a restore, %v", level, err)
+		}
+		if got := restored.Report("t", Query{Days: 1}, start).Total; got.Silent != want || got.Responses != 3 || got.Doubts != nil {
+			t.Errorf("level %d: got %+v, want %d silent of 3 and no doubts", level, got, want)
+		}
+	}
+}

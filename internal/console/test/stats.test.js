@@ -420,7 +420,8 @@ test("an offer that suits one channel is compared at the mix of the shop", (t) =
 
 test("an offer does not win because a better one repeats its impressions", () => {
   const report = tenant(generator(18), (id) => ({ web: [400, { A: 0.08, B: 0.16, C: 0.1 }[id]] })), all = report(7);
-  const repeat = (o) => Object.assign(o, { impressions: o.responses, responses: o.positives, doubts: { repeatedImpressions: o.responses * 2 / 3 } });
+  for (const o of all.data) o.silent = o.responses - o.positives;
+  const repeat = (o) => Object.assign(o, { impressions: o.responses, responses: o.positives, silent: 0, doubts: { repeatedImpressions: o.responses * 2 / 3 } });
   assert.equal(leader(all, report(2)).winner.offerId, "B");
   repeat(all.data.find((o) => o.offerId === "A"));
   assert.equal(leader(all, report(2)).rival.offerId, "A");
@@ -503,4 +504,14 @@ test("a channel that loses its yeses is named, and no other", (t) => {
   };
   for (const harmless of [() => ({}), (ago) => ago === 1 && { mail: [5000, 0.02] }, (ago) => ago < 2 && { app: [50, 0.12] }]) assert.deepEqual(named(harmless), { app: 0, web: 0, mail: 0 });
   for (const days of [2, 4]) assert.deepEqual(named((ago) => ago < days && { app: [50, 0] }), { app: runs, web: 0, mail: 0 });
+});
+
+test("an offer does not win because only the others count their silent customers", () => {
+  const winner = (silentOfC, channelOfC = "web") => {
+    const report = tenant(generator(5), (id) => ({ A: { web: [200, 0.2] }, B: { web: [200, 0.2] }, C: { [channelOfC]: [40, 0.45] }, D: { phone: [200, 0.2] } })[id], [..."ABCD"]);
+    const all = report(7);
+    for (const o of all.data) o.silent = o.responses * ({ C: silentOfC, D: 0 }[o.offerId] ?? 0.7);
+    return leader(all, report(2)).winner?.offerId;
+  };
+  assert.deepEqual([winner(0), winner(0.4), winner(0, "phone")], [undefined, "C", "C"]);
 });

@@ -74,6 +74,7 @@ type Learner struct {
 	unbounded      bool // see SetBounded
 	firstNumbers   bool // see SetOfferNumbers
 	noTerms        bool // see SetTerms
+	fixedNumbers   bool // see SetLateNumbers
 	offerWeights   int  // of the offers' rows, for Bytes; 0: they are to be counted
 
 	// Memory of Observe.
@@ -219,13 +220,17 @@ func (l *Learner) encode(ex *learn.Example) {
 	for !l.unbounded && l.offers.Len() > l.mostOffers() { // their rows became longer
 		l.evict()
 	}
-	l.grown = l.customer.observe(ex.Row, (*input).observe) || l.grown
+	take := (*input).observeLate
+	if l.fixedNumbers {
+		take = (*input).observe
+	}
+	l.grown = l.customer.observe(ex.Row, take) || l.grown
 	c := l.offer(ex.OfferID)
 	if l.firstNumbers && c != nil && c.State.seen == 0 && l.traits.observe(ex.Offer, (*input).observe) {
 		l.grown = true
 	}
 	grown = l.traits.grow(ex.Offer, l.uses, l.room(&l.customer)) || grown
-	take := (*input).follow
+	take = (*input).follow
 	if l.noTerms {
 		take = (*input).observeDistinct
 	}
@@ -250,6 +255,10 @@ func (l *Learner) SetBounded(bounded bool) { l.unbounded = !bounded }
 // SetOfferNumbers with false has the learner sample an offer's numbers only at its first outcome,
 // as older builds do. It is not part of the state.
 func (l *Learner) SetOfferNumbers(all bool) { l.firstNumbers = !all }
+
+// SetLateNumbers with false has the learner never sample a customer's number again, as older builds do.
+// It is not part of the state.
+func (l *Learner) SetLateNumbers(learned bool) { l.fixedNumbers = !learned }
 
 // room returns how many features one encoder may have next to the other.
 func (l *Learner) room(other *encoder) int {

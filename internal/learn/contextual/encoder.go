@@ -278,19 +278,38 @@ func (in *input) observeDistinct(x float64) bool {
 	return true
 }
 
-// follow is observeDistinct that opens a fixed sample again when more than a fifth of the values are
-// beyond its knots, as after a rise of all prices. The count above lastRenewal says by how many.
+// follow is observeDistinct that opens a fixed sample again when values are beyond its knots, as after
+// a rise of all prices.
 func (in *input) follow(x float64) bool {
-	const beyond, patience = 4, 200
-	if s, n := in.sample, len(in.knots); s != nil && s.count >= lastRenewal && n > 0 {
-		if x < in.knots[0] || x > in.knots[n-1] {
-			s.count += beyond + 1
-		}
-		if s.count = max(s.count-1, lastRenewal); s.count > lastRenewal+patience {
-			s.count = mostSampled
-		}
+	if n := len(in.knots); n > 0 {
+		in.sample.reopen(x < in.knots[0] || x > in.knots[n-1], 50)
 	}
 	return in.observeDistinct(x)
+}
+
+// observeLate is observe that opens a fixed sample again if nearly all of it is one value, as where a
+// new attribute was 0 for all. Other samples stay fixed: an hour with a wrong unit must not spoil them.
+func (in *input) observeLate(x float64) bool {
+	if n := len(in.knots); n > 0 && in.knots[n/128] == in.knots[n-1-n/128] {
+		_, known := slices.BinarySearch(in.knots, x)
+		in.sample.reopen(!known, 1000)
+	}
+	return in.observe(x)
+}
+
+// reopen opens a fixed sample when more than a fifth of the values are strange, at the earliest after
+// patience of them. The count above lastRenewal says by how many.
+func (s *sample) reopen(strange bool, patience uint64) {
+	const usualPerStrange = 4
+	if s == nil || s.count < lastRenewal {
+		return
+	}
+	if strange {
+		s.count += usualPerStrange + 1
+	}
+	if s.count = max(s.count-1, lastRenewal); s.count > lastRenewal+usualPerStrange*patience {
+		s.count = mostSampled
+	}
 }
 
 // snapshot returns what a view may keep while the encoder grows.

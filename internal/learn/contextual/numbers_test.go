@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -106,6 +107,57 @@ func TestNumbersOfOffersInAnOlderState(t *testing.T) {
 		s.teach(l, rng, 1000)
 		if way, _ := s.measure(l, rng); way < 0.9 {
 			t.Errorf("%s: got %.2f of the way, want at least 0.9", s.name, way)
+		}
+	}
+}
+
+// spender teaches outcomes in which a spend above 60 makes "b" the best offer. The model gets what sent makes of it.
+func spender(l *Learner, rng *rand.Rand, n int, sent func(float64) float64) {
+	for range n {
+		spend, offer, rate := 20+80*rng.Float64(), rng.IntN(2), 0.05
+		if (spend > 60) == (offer == 1) {
+			rate = 0.3
+		}
+		l.Observe(&learn.Example{Row: number("spend", sent(spend)), OfferID: "ab"[offer : offer+1], Positive: rng.Float64() < rate, Weight: 1})
+	}
+}
+
+func TestANumberThatWasZeroForLong(t *testing.T) {
+	for _, zeros := range []int{lastRenewal - 50, lastRenewal + 1, 50_000} {
+		for seed := range uint64(5) {
+			l, rng := newLearner(&learn.Spec{}, new(decision.Problems)), rand.New(rand.NewPCG(seed, 2))
+			spender(l, rng, zeros, func(float64) float64 { return 0 })
+			spender(l, rng, 10_000, math.Round)
+			right, v := 0, l.Publish().(learn.RankView)
+			for spend := 20.5; spend < 100; spend++ {
+				out := v.Rank(&learn.RankRequest{Row: number("spend", spend), Rand: rng, Offers: []learn.Candidate{{ID: "a", Value: 1}, {ID: "b", Value: 1}}}, nil)
+				if (out[1].Expected > out[0].Expected) == (spend > 60) {
+					right++
+				}
+			}
+			if right < 70 {
+				t.Errorf("after %d zeros, seed %d: the best offer for %d of 80 customers, want at least 70", zeros, seed, right)
+			}
+		}
+	}
+}
+
+func TestRanksThatStayFixed(t *testing.T) {
+	zero, cents := func(float64) float64 { return 0 }, func(x float64) float64 { return 100 * x }
+	for name, c := range map[string]struct {
+		before, after func(float64) float64
+		late          bool
+	}{
+		"below the level": {zero, math.Round, false},
+		"a wrong unit":    {math.Round, cents, true},
+		"rare values":     {zero, func(x float64) float64 { return max(x-96, 0) }, true},
+	} {
+		l, rng := newLearner(&learn.Spec{}, new(decision.Problems)), rand.New(rand.NewPCG(1, 2))
+		l.SetLateNumbers(c.late)
+		spender(l, rng, lastRenewal, c.before)
+		knots := l.customer.inputs[0].knots
+		if spender(l, rng, 5000, c.after); !slices.Equal(l.customer.inputs[0].knots, knots) {
+			t.Errorf("%s: the knots changed", name)
 		}
 	}
 }

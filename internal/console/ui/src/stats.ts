@@ -273,7 +273,7 @@ export function merit(offer: Count, expectedShare: number): number {
   return (offer.positives + prior) / (expectedShare * contacts(offer) + prior);
 }
 
-export interface Offer extends Periods { offerId: string; categoryId?: string; days?: Count[]; doubts?: Doubts }
+export interface Offer extends Periods { offerId: string; categoryId?: string; days?: Count[]; silent?: number; doubts?: Doubts }
 export interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
 /** The answers of a week. Days come newest first; `data` has the first hundred offers; `ofChannels` the reports of single channels. */
 export interface Week<T extends Offer> {
@@ -442,6 +442,14 @@ export function lifted(offer: Offer, all: Week<Offer>): Channel[] {
   return interval({ ...minus(offer, own), designEffect: offer.designEffect }, z)[0] > share(rest) ? [] : own;
 }
 
+/** Whether an offer counts only the customers who answer, while another one in its channels also counts many who do not.
+ *  That one has impressions, or a model that takes silence for a no. */
+export function answersOnly(offer: Offer, all: Week<Offer>): boolean {
+  const unanswered = (o: Offer) => (reached(o) < leastContacts ? NaN : 1 - (o.responses - (o.silent ?? 0)) / reached(o));
+  const main = (o: Offer) => (o.channels ?? []).filter((c) => 4 * reached(c) >= reached(o)).map((c) => c.channelId), own = main(offer);
+  return unanswered(offer) < 0.05 && all.data.some((o) => unanswered(o) > 0.3 && (!own.length || main(o).some((id) => own.includes(id))));
+}
+
 /** Whether an offer has fallen in the days of a report, and is not surely above the average in them. */
 function overtaken(offer: Offer, turn: Week<Offer>): boolean {
   const now = turn.data.find((o) => o.offerId === offer.offerId), z = together(turn.pagination.total), pair = now && moved(now, z);
@@ -464,7 +472,7 @@ function declined(offer: Offer, all: Week<Offer>): boolean {
 export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: Week<Offer>, unsure = withoutYes(all)): { winner?: T; rival?: T; suits?: T } {
   const base = baseline(all, unsure), z = together(all.pagination.total), fallen = falls(all, last);
   const ranks = new Map(all.data.map((o) => [o, base.rank(o)])), ranked = all.data.filter(contacts).sort((a, b) => ranks.get(b)! - ranks.get(a)!);
-  const doubted = (o: T) => base.without.includes(o) || silent(o, all, last) || fallen.some((f) => f.offer === o) || !!lostNoes(o, o.days ?? [], z) || lifted(o, all).length > 0 || (!!turn && overtaken(o, turn)) || declined(o, all);
+  const doubted = (o: T) => base.without.includes(o) || silent(o, all, last) || fallen.some((f) => f.offer === o) || !!lostNoes(o, o.days ?? [], z) || lifted(o, all).length > 0 || answersOnly(o, all) || (!!turn && overtaken(o, turn)) || declined(o, all);
   const winner = all.pagination.total > 1 && ranked.find((o) => interval(o, z)[0] > base.of(o) && ranks.get(o)! > 1 && !doubted(o));
   if (!winner || (unsure.length && leader(all, last, turn, []).winner !== winner)) return {};
   const beats = (of: ByChannel) => { const pair = alike(of, winner); return pair ? share(pair[0]) >= share(pair[1]) : contacts(of) > 0; };

@@ -7,7 +7,7 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points, typed } from "./format";
 import { AmountInput, Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { age, alike, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, outage, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
+import { age, alike, answersOnly, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, outage, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, latest, mostResults, openTest, resultsOf, resultsOfOptimization, unused, type Conclusion } from "./verdict";
 
@@ -238,7 +238,7 @@ function Rows(props: RowsProps) {
           <td class="wide quiet">{o.categoryId}</td>
           <td class="n">{num(o.responses)}{reached(o) > o.responses && <small> {o.responses === 1 ? "answer" : "answers"}, {num(reached(o))} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
-          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) || lifted(o, offers).length ? "" : tone(o, offers, base.of(o))} />}
+          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) || lifted(o, offers).length || answersOnly(o, offers) ? "" : tone(o, offers, base.of(o))} />}
             <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, compared with ${pct(base.of(o))}`}</span></td>
           {values && <Fragment>
             <td class="n"><AmountInput label={`Value of a yes to ${o.name}`} value={values.get(o.offerId) ?? ""} set={(text) => setValues(new Map(values).set(o.offerId, text))} /></td>
@@ -278,6 +278,7 @@ function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   if (lost) return `may be too high: ${pct(share(lost.during))} were a yes ${lost.oldest > lost.newest ? `from ${day(all.days[lost.oldest].date)} to` : "on"} ${day(all.days[lost.newest].date)}, as if noes or impressions got lost`;
   const loose = lifted(o, all);
   if (loose.length) return `may be too high: ${list(loose.map(channelName))} ${loose.length > 1 ? "have" : "has"} only yeses`;
+  if (answersOnly(o, all)) return "may be too high: other offers count customers who do not answer, this one does not";
   if (outage(o)) return "may be too low: it had days without a yes";
   // Doubts matter where they could move the rate out of its range.
   const d = o.doubts, n = contacts(o);

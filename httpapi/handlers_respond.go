@@ -74,6 +74,10 @@ const leastOutcome = len(`{"customerId":"c","outcome":"click"}`)
 // respondBulk records outcomes in order, each by itself: what is wrong with one
 // is an entry of the answer and does not concern the others.
 func (s *Server) respondBulk(rq *request) error {
+	partial, err := rq.flag("partial", true)
+	if err != nil {
+		return err
+	}
 	backlog := s.engine.Outcomes.Backlog(rq.tenant())
 	if err := backlog.Check(); err != nil { // it may have filled while the body arrived
 		return err
@@ -99,6 +103,9 @@ func (s *Server) respondBulk(rq *request) error {
 		w.Budget = rq.expansion()
 		results, receipt, err := s.engine.Outcomes.Respond(rq.ctx, w, s.clusterTime(), mem.inputs, mem.results[:0])
 		mem.results = results
+		if err == nil && !partial {
+			err = incomplete(results)
+		}
 		if err != nil {
 			return err
 		}
@@ -115,6 +122,21 @@ func (s *Server) respondBulk(rq *request) error {
 		rq.status = fasthttp.StatusUnprocessableEntity
 	}
 	rq.out = appendBulk(rq.out, total, duplicates, mem.failed)
+	return nil
+}
+
+// incomplete returns an error if an outcome failed that another try may record. It is for connectors,
+// which read only the status of an answer.
+func incomplete(results []outcomes.Result) error {
+	for i := range results {
+		if err := results[i].Err; err != nil {
+			switch decision.KindOf(err) {
+			case decision.KindUnavailable, decision.KindIndeterminate, decision.KindRateLimited:
+				return &decision.Error{Kind: decision.KindIndeterminate, Reason: "incomplete",
+					Msg: "not all outcomes were recorded; send the request again with the same idempotency keys. The cause: " + decision.Message(err)}
+			}
+		}
+	}
 	return nil
 }
 

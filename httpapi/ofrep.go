@@ -420,7 +420,7 @@ func (rq *request) evaluationContext(family bool) {
 			rq.offers()
 		case rq.key == "idempotencyKey" && family: // an SDK cannot send a header with one evaluation
 			rq.idempotencyKey = rq.str(1, maxName)
-		case rq.key == "dryRun":
+		case rq.key == "dryRun", rq.key == "dry_run":
 			rq.score.request.DryRun = rq.boolean()
 		case family:
 			rq.Skip() // contextRow reads it
@@ -436,7 +436,7 @@ func (rq *request) evaluationContext(family bool) {
 
 // ofRanking reports whether a field of a family's context belongs to the request, and not to the customer.
 func ofRanking(field string) bool {
-	return field == "offers" || field == "idempotencyKey" || field == "dryRun"
+	return field == "offers" || field == "idempotencyKey" || field == "dryRun" || field == "dry_run"
 }
 
 // contextRow reads a context, which begins there, as a row of features, without the

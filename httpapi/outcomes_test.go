@@ -9,6 +9,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/admission"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/outcomes"
 )
 
 func TestRespond(t *testing.T) {
@@ -228,6 +229,16 @@ func TestBulkRequestsBeyondTheBacklog(t *testing.T) {
 		t.Error("the refusal has no Retry-After")
 	}
 	a.must(201, post, "/api/v1/respond", a.service, one)
+}
+
+func TestAConnectorHearsOfOutcomesThatItMustSendAgain(t *testing.T) {
+	for kind, again := range map[decision.Kind]bool{decision.KindUnavailable: true, decision.KindIndeterminate: true, decision.KindBadRequest: false, decision.KindTooLarge: false} {
+		if err := incomplete([]outcomes.Result{{}, {Err: decision.Errorf(kind, "cause")}}); (err != nil) != again {
+			t.Errorf("%v: got %v", kind, err)
+		}
+	}
+	a := startAPI(t)
+	a.must(200, post, "/api/v1/respond/bulk?partial=false&strict=true", a.service, `{"outcomes":[{"customerId":"c","outcome":"accept"},{"customerId":"c","outcome":"nonsense"}]}`)
 }
 
 // Decoded outcomes are many times larger than their JSON, and count as memory of bodies.

@@ -112,7 +112,7 @@ type Config struct {
 	WarehouseTimeout time.Duration `env:"PRAETOR_WAREHOUSE_TIMEOUT" default:"5m" placeholder:"D" help:"How long reading a warehouse for one training may take (${env}; ${default})."`
 	WarehouseMaxRows int64         `env:"PRAETOR_WAREHOUSE_MAX_ROWS" default:"50000000" placeholder:"N" help:"Rows read for one training at most, of exposures and of rewards each (${env}; ${default})."`
 
-	CredentialsKey     string `env:"PRAETOR_CREDENTIALS_KEY" placeholder:"KEY,…" help:"Keys that seal the passwords of warehouses and the secrets of webhooks, 32 bytes in base 64 or hexadecimal each; the first seals, all open. The same on every node; a node alone makes one in its data directory (${env}). Prefer the variable or the file."`
+	CredentialsKey     string `env:"PRAETOR_CREDENTIALS_KEY" placeholder:"KEY,…" help:"Keys that seal the passwords of warehouses and the secrets of webhooks, 32 bytes in base 64 or hexadecimal each; the first seals, all open. The same on every node; without them a node alone makes one for the passwords only (${env}). Prefer the variable or the file."`
 	CredentialsKeyFile string `env:"PRAETOR_CREDENTIALS_KEY_FILE" type:"path" placeholder:"FILE" help:"A file with these keys, one a line (${env})."`
 
 	SnapshotEntries  uint64        `env:"PRAETOR_SNAPSHOT_ENTRIES" default:"8192" placeholder:"N" help:"Log entries after which a snapshot is taken (${env}; ${default})."`

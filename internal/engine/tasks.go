@@ -77,7 +77,7 @@ func (t *task) try(ctx context.Context, on *core.Core, do work, now time.Time) (
 	return true
 }
 
-// periodicTasks has everything that this node does at an interval.
+// periodicTasks has what this node does at an interval. The settings and the digests have loops of their own.
 func (e *Engine) periodicTasks() []*task {
 	always := func(do work) func() work { return func() work { return do } }
 	at := func(do func(context.Context, decision.Time)) func() work {

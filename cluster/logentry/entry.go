@@ -144,8 +144,8 @@ func Check(data string) (h Header, err error) {
 	return h, nil
 }
 
-// IsMember says whether an entry is of KindMember.
-func IsMember(data []byte) bool {
+// HasKindMember says whether an entry is of KindMember.
+func HasKindMember(data []byte) bool {
 	return len(data) > 1 && data[0] == version && data[1] == KindMember
 }
 

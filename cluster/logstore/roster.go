@@ -53,7 +53,7 @@ func (r *Roster) add(v rosterVersion) {
 
 // Appended updates the roster with an entry of the log.
 func (r *Roster) Appended(l *raft.Log) error {
-	if l.Type != raft.LogConfiguration && !(l.Type == raft.LogCommand && logentry.IsMember(l.Data)) {
+	if l.Type != raft.LogConfiguration && !(l.Type == raft.LogCommand && logentry.HasKindMember(l.Data)) {
 		return nil
 	}
 	r.mu.Lock()

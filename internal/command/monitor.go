@@ -2,8 +2,8 @@ package command
 
 import "github.com/praetor-engine/praetor/internal/monitor"
 
-// Observe brings what a node learned of the scores that it served.
-type Observe struct {
+// ServedScores brings what a node learned of the scores that it served.
+type ServedScores struct {
 	Deltas []monitor.Delta `json:"deltas"`
 }
 

@@ -11,13 +11,13 @@ const (
 	breakerPause    = 60 * time.Second // until a probe
 )
 
-// Outcome is how a call ended.
-type Outcome uint8
+// CallResult is how a call ended.
+type CallResult uint8
 
 // The outcomes of calls.
 const (
 	// Abandoned says nothing about the endpoint: the caller cancelled.
-	Abandoned Outcome = iota
+	Abandoned CallResult = iota
 	Succeeded
 	Failed
 )
@@ -52,7 +52,7 @@ func (b *Breaker) Allow() (ticket uint64, ok bool) {
 
 // Done records how an allowed call ended. Calls that were allowed before the
 // circuit last changed say nothing about it now.
-func (b *Breaker) Done(ticket uint64, o Outcome) {
+func (b *Breaker) Done(ticket uint64, o CallResult) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if ticket != b.round {

@@ -9,7 +9,7 @@ import (
 )
 
 // call makes one call and tells whether it was allowed.
-func call(b *Breaker, o Outcome) bool {
+func call(b *Breaker, o CallResult) bool {
 	ticket, ok := b.Allow()
 	if ok {
 		b.Done(ticket, o)

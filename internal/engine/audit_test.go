@@ -95,7 +95,7 @@ func auditCases(t *testing.T, n *node) []auditCase {
 		w.Principal = core.Principal{Role: decision.RoleOperator, KeyName: "operator"}
 		return w
 	}
-	var key access.NewKey
+	var key access.CreatedKey
 	return []auditCase{
 		{"create a model", id(func(w core.Write) (*catalogue.Model, core.Receipt, error) {
 			return n.Registry.CreateModel(n.ctx, w, fields(t, "m", decision.Bayesian, "family", `"f"`))

@@ -276,7 +276,7 @@ func TestAForgottenIdempotencyKeyMakesAnotherSecret(t *testing.T) {
 	if k1.Raw == k2.Raw {
 		t.Fatal("two keys have one secret")
 	}
-	for _, k := range []access.NewKey{k1, k2} {
+	for _, k := range []access.CreatedKey{k1, k2} {
 		if p, ok := n.Access.Authenticate([]byte(k.Raw)); !ok || p.KeyID != k.ID {
 			t.Errorf("Authenticate() = %+v, %v, want key %s", p, ok, k.ID)
 		}

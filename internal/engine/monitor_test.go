@@ -102,7 +102,7 @@ func TestMonitoringOfWhatIsGone(t *testing.T) {
 		t.Errorf("a model that is gone has the life %+v", l)
 	}
 	// What comes of it later is dropped.
-	d := command.Observe{Deltas: []monitor.Delta{{Tenant: n.tenant, Model: a.ID, Day: int32(monitor.DateOf(now())), Responses: 1}}}
+	d := command.ServedScores{Deltas: []monitor.Delta{{Tenant: n.tenant, Model: a.ID, Day: int32(monitor.DateOf(now())), Responses: 1}}}
 	if _, _, err := core.Do[machine.Nothing](n.ctx, n.Engine.Core, &command.Header{Kind: command.KindObserve, IdempotencyKey: "x"}, d); err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +117,7 @@ func TestToldOnce(t *testing.T) {
 	n := fresh(t)
 	a := n.model("a", decision.LogisticRegression)
 	h := &command.Header{Kind: command.KindObserve, IdempotencyKey: "boot/1"}
-	d := command.Observe{Deltas: []monitor.Delta{{Tenant: n.tenant, Model: a.ID, Day: int32(monitor.DateOf(now())), Responses: 5}}}
+	d := command.ServedScores{Deltas: []monitor.Delta{{Tenant: n.tenant, Model: a.ID, Day: int32(monitor.DateOf(now())), Responses: 5}}}
 	for range 3 {
 		if _, _, err := core.Do[machine.Nothing](n.ctx, n.Engine.Core, h, d); err != nil {
 			t.Fatal(err)

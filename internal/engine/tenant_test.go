@@ -156,14 +156,14 @@ func TestKeys(t *testing.T) {
 	_, err = n.Access.RevokeKey(n.ctx, n.w(), k.ID)
 	wantError(t, "RevokeKey() again", err, decision.KindNotFound, "")
 
-	for path, call := range map[string]func() (access.NewKey, core.Receipt, error){
-		"name": func() (access.NewKey, core.Receipt, error) {
+	for path, call := range map[string]func() (access.CreatedKey, core.Receipt, error){
+		"name": func() (access.CreatedKey, core.Receipt, error) {
 			return n.Access.CreateKey(n.ctx, n.w(), "", "admin", 0, nil)
 		},
-		"role": func() (access.NewKey, core.Receipt, error) {
+		"role": func() (access.CreatedKey, core.Receipt, error) {
 			return n.Access.CreateKey(n.ctx, n.w(), "n", "operator", 0, nil)
 		},
-		"expiresAt": func() (access.NewKey, core.Receipt, error) {
+		"expiresAt": func() (access.CreatedKey, core.Receipt, error) {
 			return n.Access.CreateKey(n.ctx, n.w(), "n", "admin", 1, nil)
 		},
 	} {

@@ -113,7 +113,7 @@ func (r *receiver) has(n *node, through string) (again int) {
 // local permits endpoints on this machine.
 func local(c *Config) { c.Endpoints.AllowHTTP, c.Endpoints.Allow = true, []string{"127.0.0.1"} }
 
-func (n *node) webhook(r *receiver, types ...string) notifications.NewWebhook {
+func (n *node) webhook(r *receiver, types ...string) notifications.WebhookWithSecret {
 	n.t.Helper()
 	url, filter := r.URL+"/hook", event.Filter(types)
 	w, _, err := n.Notifications.CreateWebhook(n.ctx, n.w(), webhook.Fields{URL: &url, EventTypes: &filter})

@@ -1,5 +1,5 @@
 // Package lakerows makes the rows of a gradient boosted training from files of the lake, on the
-// machines that train. The engine says which rows in an Order; they are those that it would send
+// machines that train. The engine says which rows in a Request; they are those that it would send
 // itself.
 package lakerows
 
@@ -18,8 +18,8 @@ import (
 	"github.com/praetor-engine/praetor/internal/objectstore"
 )
 
-// Order says what rows are needed. Engine and reader are of one release.
-type Order struct {
+// Request says what rows are needed. Engine and reader are of one release.
+type Request struct {
 	Files          []string         `json:"files"` // names in the lake
 	Through        uint64           `json:"through"`
 	ModelID        string           `json:"modelId"`
@@ -31,7 +31,7 @@ type Order struct {
 
 // Write reads an order from in and writes its rows to out, as the ML worker takes them.
 func Write(ctx context.Context, lake objectstore.Store, in io.Reader, out io.Writer) error {
-	var o Order
+	var o Request
 	d := json.NewDecoder(in)
 	d.DisallowUnknownFields()
 	if err := d.Decode(&o); err != nil {
@@ -52,7 +52,7 @@ func Write(ctx context.Context, lake objectstore.Store, in io.Reader, out io.Wri
 
 // source has the examples of an order.
 type source struct {
-	*Order
+	*Request
 	lake objectstore.Store
 }
 

@@ -85,12 +85,12 @@ func TestRowsAreTheEngines(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, f := range files {
-			order := Order{Files: []string{f.Name}, Through: outcomes, ModelID: "m", Spec: *spec, Columns: enc.Columns(), WithoutHeldOut: part == boosted.FittingRows, ByCustomer: true}
+			order := Request{Files: []string{f.Name}, Through: outcomes, ModelID: "m", Spec: *spec, Columns: enc.Columns(), WithoutHeldOut: part == boosted.FittingRows, ByCustomer: true}
 			text, err := json.Marshal(order)
 			if err != nil {
 				t.Fatal(err)
 			}
-			var again Order
+			var again Request
 			if err := json.Unmarshal(text, &again); err != nil || !reflect.DeepEqual(again, order) {
 				t.Fatalf("the order arrives as %+v, %v, want %+v", again, err, order)
 			}

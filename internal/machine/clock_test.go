@@ -58,7 +58,7 @@ func (c *clockCase) serve(n int, at decision.Time) {
 		c.sent++
 		c.apply(recordCommand(c.click(c.sent, at)))
 		c.run(fmt.Sprint("events t1 v", c.sent))
-		c.succeed(command.KindObserve, "", command.Observe{Deltas: []monitor.Delta{{
+		c.succeed(command.KindObserve, "", command.ServedScores{Deltas: []monitor.Delta{{
 			Tenant: "t1", Model: "m", Day: int32(decision.DateOf(at)), Scores: monitor.Counts{{1, 1}}, Arms: []monitor.ArmCount{{OfferID: "gold", Chosen: 1}},
 		}}})
 	}

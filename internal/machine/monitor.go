@@ -49,7 +49,7 @@ func (m *Machine) join(t *tenantRuntime, o *decision.Outcome) {
 
 // applyObserve adds what a node learned to what all know. What is about a model
 // that is gone is dropped.
-func applyObserve(m *Machine, ctx *entryContext, _ string, c command.Observe) (Nothing, error) {
+func applyObserve(m *Machine, ctx *entryContext, _ string, c command.ServedScores) (Nothing, error) {
 	for i := range c.Deltas {
 		d := &c.Deltas[i]
 		if t := m.tenants[d.Tenant]; t == nil || t.models[d.Model] == nil {

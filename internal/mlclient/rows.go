@@ -40,7 +40,7 @@ type Header struct {
 // Lake says where the rows are.
 type Lake struct {
 	Parts [][]string `json:"parts"` // names of files, some for each reading
-	// Order is what the reader needs to know, a lakerows.Order but for the files.
+	// Order is what the reader needs to know, a lakerows.Request but for the files.
 	Order any `json:"order"`
 }
 

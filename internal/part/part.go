@@ -91,7 +91,7 @@ func On[T, R any](kind command.Kind, apply func(e *Entry, c T) (R, error), a Aud
 	}
 }
 
-// Audit says what a kind of command leaves in the audit log; Audited or Silent makes it.
+// Audit says what a kind of command leaves in the audit log; Audited or Unaudited makes it.
 type Audit struct {
 	Action string
 	Entity *Entity
@@ -105,8 +105,8 @@ func Audited[T any](action string, e *Entity, id func(c T) string) Audit {
 	return Audit{Action: action, Entity: e, ID: func(c any) string { return id(c.(T)) }}
 }
 
-// Silent declares that the commands of a kind leave no entry, and why.
-func Silent(reason string) Audit { return Audit{Reason: reason} }
+// Unaudited declares that the commands of a kind leave no entry, and why.
+func Unaudited(reason string) Audit { return Audit{Reason: reason} }
 
 // Entity is a kind of thing that the audit log is about.
 type Entity struct {

@@ -11,8 +11,8 @@ import (
 	"github.com/praetor-engine/praetor/internal/modelconfig"
 )
 
-// NewKey is a key just made; Raw is shown this once.
-type NewKey struct {
+// CreatedKey is a key just made; Raw is shown this once.
+type CreatedKey struct {
 	catalogue.Key
 	Raw string `json:"key"`
 }
@@ -71,7 +71,7 @@ const maxScope = 100
 
 // CreateKey makes an API key; its raw form is in the answer and nowhere else. scope is
 // what it is limited to, nil for nothing. It expires at the latest with the key that makes it.
-func (s *Access) CreateKey(ctx context.Context, w core.Write, name, role string, expiresAt decision.Time, scope *catalogue.KeyScope) (NewKey, core.Receipt, error) {
+func (s *Access) CreateKey(ctx context.Context, w core.Write, name, role string, expiresAt decision.Time, scope *catalogue.KeyScope) (CreatedKey, core.Receipt, error) {
 	var p decision.Problems
 	p.Length("name", name, 1, modelconfig.MaxNameLength)
 	if _, ok := decision.ParseRole(role); !ok {
@@ -86,23 +86,23 @@ func (s *Access) CreateKey(ctx context.Context, w core.Write, name, role string,
 		}
 	}
 	if err := p.Err(); err != nil {
-		return NewKey{}, core.Receipt{}, err
+		return CreatedKey{}, core.Receipt{}, err
 	}
 	pepper := s.Machine.Directory.PepperOf(w.Principal.TenantID)
 	if pepper == nil {
-		return NewKey{}, core.Receipt{}, decision.Errorf(decision.KindUnavailable, "the cluster has no settings yet")
+		return CreatedKey{}, core.Receipt{}, decision.Errorf(decision.KindUnavailable, "the cluster has no settings yet")
 	}
 	k := catalogue.Key{ID: core.NewID(catalogue.KeyKind), Name: name, Role: role, ExpiresAt: catalogue.FirstEnd(expiresAt, w.Principal.ExpiresAt), KeyScope: scope}
 	raw := newRawKey(&w, k.ID)
 	k.Prefix = raw[:len(ownPrefix(w.Principal.TenantID))+shownSecret]
 	made, receipt, err := core.Do[catalogue.Key](ctx, s.Core, keyHeader(&w, command.KindCreateKey), command.CreateKey{Key: k, Hash: pepper.Hash([]byte(raw))})
 	if err != nil {
-		return NewKey{}, receipt, err
+		return CreatedKey{}, receipt, err
 	}
 	if receipt.Replayed { // the key that the first request made
 		raw = newRawKey(&w, made.ID)
 	}
-	return NewKey{Key: made, Raw: raw}, receipt, nil
+	return CreatedKey{Key: made, Raw: raw}, receipt, nil
 }
 
 // Bootstrap makes a tenant with an admin's key that its caller chose, unless the tenant has

@@ -32,7 +32,7 @@ type Core struct {
 	// Background is work that the node waits for when it closes.
 	Background sync.WaitGroup
 
-	look atomic.Pointer[Look]
+	look atomic.Pointer[Presence]
 }
 
 // Ready is nil when the node can take writes: it is Serving and knows a leader.

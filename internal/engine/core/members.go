@@ -22,24 +22,24 @@ const (
 // MinAbsence is how long a member must be away to be absent, in milliseconds. A shorter time may be a slow answer.
 const MinAbsence = 10_000
 
-// Look is the result of asking the other members whether they are there.
+// Presence is the result of asking the other members whether they are there.
 // It is empty while nobody asks: no model learns from silence.
-type Look struct {
+type Presence struct {
 	At   decision.Time
 	Seen map[string]decision.Time // when each last answered, or was first asked if it never did
 }
 
 // Looked publishes a look.
-func (c *Core) Looked(l Look) { c.look.Store(&l) }
+func (c *Core) Looked(l Presence) { c.look.Store(&l) }
 
-func (c *Core) lastLook() *Look { return cmp.Or(c.look.Load(), &Look{}) }
+func (c *Core) lastLook() *Presence { return cmp.Or(c.look.Load(), &Presence{}) }
 
 // LossOf returns the loss of a member's open decisions, as it is if the member never answers again.
 func (c *Core) LossOf(member string, now decision.Time) loss.Loss {
 	return c.lossOf(c.lastLook(), member, now)
 }
 
-func (c *Core) lossOf(l *Look, member string, now decision.Time) loss.Loss {
+func (c *Core) lossOf(l *Presence, member string, now decision.Time) loss.Loss {
 	return loss.Loss{Node: decision.NodeNumber(member), Through: cmp.Or(l.Seen[member], now) - loss.Lag/2, Started: now, Members: c.MemberNumbers()}
 }
 

@@ -133,7 +133,7 @@ func (t *ServedScores) Replicate(ctx context.Context, now decision.Time) {
 	for len(t.unsent) > 0 {
 		p := &t.unsent[0]
 		h := &command.Header{Kind: command.KindObserve, IdempotencyKey: p.key}
-		if _, _, err := core.Do[machine.Nothing](ctx, t.Core, h, command.Observe{Deltas: p.deltas}); err != nil {
+		if _, _, err := core.Do[machine.Nothing](ctx, t.Core, h, command.ServedScores{Deltas: p.deltas}); err != nil {
 			t.Log.Debug().Err(err).Int("waiting", len(t.unsent)).Msg("what this node learned of served scores waits to be replicated")
 			return
 		}

@@ -31,8 +31,8 @@ type Webhook struct {
 	Delivery Delivery `json:"delivery"`
 }
 
-// NewWebhook is a webhook with the secret that was just made; it is shown this once.
-type NewWebhook struct {
+// WebhookWithSecret is a webhook with the secret that was just made; it is shown this once.
+type WebhookWithSecret struct {
 	Webhook
 	Secret string `json:"secret"`
 }
@@ -107,12 +107,12 @@ func (s *Notifications) Webhook(tenant, id string) (Webhook, error) {
 }
 
 // CreateWebhook makes a webhook with a secret of its own.
-func (s *Notifications) CreateWebhook(ctx context.Context, w core.Write, f webhook.Fields) (NewWebhook, core.Receipt, error) {
+func (s *Notifications) CreateWebhook(ctx context.Context, w core.Write, f webhook.Fields) (WebhookWithSecret, core.Receipt, error) {
 	if f.URL == nil {
-		return NewWebhook{}, core.Receipt{}, decision.Invalid("url", "is required")
+		return WebhookWithSecret{}, core.Receipt{}, decision.Invalid("url", "is required")
 	}
 	if err := s.checkWebhook(&f); err != nil {
-		return NewWebhook{}, core.Receipt{}, err
+		return WebhookWithSecret{}, core.Receipt{}, err
 	}
 	return s.putWebhook(ctx, w, webhook.KindCreate, core.NewID("wh"), f, webhook.NewSecret())
 }
@@ -134,9 +134,9 @@ func (s *Notifications) UpdateWebhook(ctx context.Context, w core.Write, id stri
 
 // RotateWebhookSecret gives a webhook another secret. The one before goes on to
 // sign with it for overlap.
-func (s *Notifications) RotateWebhookSecret(ctx context.Context, w core.Write, id string, overlap time.Duration) (NewWebhook, core.Receipt, error) {
+func (s *Notifications) RotateWebhookSecret(ctx context.Context, w core.Write, id string, overlap time.Duration) (WebhookWithSecret, core.Receipt, error) {
 	if overlap < 0 || overlap > webhook.MaxOverlap {
-		return NewWebhook{}, core.Receipt{}, decision.Invalid("overlapSeconds", "must be 0 to %d, got %d", int(webhook.MaxOverlap.Seconds()), int(overlap.Seconds()))
+		return WebhookWithSecret{}, core.Receipt{}, decision.Invalid("overlapSeconds", "must be 0 to %d, got %d", int(webhook.MaxOverlap.Seconds()), int(overlap.Seconds()))
 	}
 	return s.putWebhook(ctx, w, webhook.KindUpdate, id, webhook.Fields{Overlap: overlap}, webhook.NewSecret())
 }
@@ -144,30 +144,30 @@ func (s *Notifications) RotateWebhookSecret(ctx context.Context, w core.Write, i
 // putWebhook makes or changes a webhook and gives it a secret, sealed where this
 // node was given keys for that. A repeated request gets the secret that the first made,
 // unless another request has replaced it since: only that one's caller may see it.
-func (s *Notifications) putWebhook(ctx context.Context, w core.Write, kind command.Kind, id string, f webhook.Fields, fresh webhook.Secret) (_ NewWebhook, _ core.Receipt, err error) {
+func (s *Notifications) putWebhook(ctx context.Context, w core.Write, kind command.Kind, id string, f webhook.Fields, fresh webhook.Secret) (_ WebhookWithSecret, _ core.Receipt, err error) {
 	var seal webhook.Encrypt
 	if keys := s.Credentials.Configured; keys != nil {
 		seal = func(key []byte) ([]byte, error) { return keys.Seal(key, w.Principal.TenantID, id) }
 	}
 	if f.Secret, err = fresh.Seal(seal); err != nil {
-		return NewWebhook{}, core.Receipt{}, err
+		return WebhookWithSecret{}, core.Receipt{}, err
 	}
 	made, receipt, err := core.Do[webhook.Webhook](ctx, s.Core, w.Header(kind), webhook.Put{ID: id, Fields: f})
 	if err != nil {
-		return NewWebhook{}, receipt, err
+		return WebhookWithSecret{}, receipt, err
 	}
 	r, err := s.webhookOf(w.Principal.TenantID, made.ID)
 	if err != nil { // it was deleted meanwhile
-		return NewWebhook{}, receipt, err
+		return WebhookWithSecret{}, receipt, err
 	}
 	if r.SecretRotatedAt != made.SecretRotatedAt {
-		return NewWebhook{}, receipt, decision.Errorf(decision.KindConflict, "the secret of webhook %q was replaced at %s by another request", made.ID, r.SecretRotatedAt)
+		return WebhookWithSecret{}, receipt, decision.Errorf(decision.KindConflict, "the secret of webhook %q was replaced at %s by another request", made.ID, r.SecretRotatedAt)
 	}
 	secret, err := r.Secret(webhookNode{s}.Decrypter(r))
 	if err != nil {
-		return NewWebhook{}, receipt, err
+		return WebhookWithSecret{}, receipt, err
 	}
-	return NewWebhook{Webhook: s.shownWebhook(r), Secret: secret.Reveal()}, receipt, nil
+	return WebhookWithSecret{Webhook: s.shownWebhook(r), Secret: secret.Reveal()}, receipt, nil
 }
 
 // DeleteWebhook removes a webhook.

@@ -49,7 +49,7 @@ func (a *Absences) Look(ctx context.Context, now decision.Time) {
 	s := a.outcomes
 	if !s.Machine.Directory.SilentFamilies().Any() {
 		clear(a.nodes)
-		s.Looked(core.Look{})
+		s.Looked(core.Presence{})
 		return
 	}
 	if s.Node.Serving() != nil { // it may still apply removals of long ago
@@ -90,7 +90,7 @@ func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 		}
 		seen[m.ID] = a.nodes[node].seen
 	}
-	s.Looked(core.Look{At: now, Seen: seen})
+	s.Looked(core.Presence{At: now, Seen: seen})
 	return present
 }
 

@@ -68,7 +68,7 @@ func (s *Training) trainBoosted(ctx context.Context, spec learn.Spec, src learn.
 		}
 		if pasts.None() { // else the files have wrong interaction features
 			g.files = l.from.Parts()
-			g.order = lakerows.Order{Through: l.from.Through, ModelID: l.ModelID, Spec: spec, Columns: enc.Columns(), ByCustomer: l.ByCustomer}
+			g.order = lakerows.Request{Through: l.from.Through, ModelID: l.ModelID, Spec: spec, Columns: enc.Columns(), ByCustomer: l.ByCustomer}
 		}
 	}
 	var measured []byte
@@ -102,7 +102,7 @@ type growth struct {
 	src    learn.Source
 	params boosted.Params
 	files  [][]string // in the lake, where the worker reads them itself
-	order  lakerows.Order
+	order  lakerows.Request
 }
 
 // grow has the worker grow trees on a part of the rows, and reads the model that comes back.

@@ -128,7 +128,7 @@ func (l *Lake) Commands() []part.Command {
 	return []part.Command{
 		part.On(KindOpen, l.open, part.Audited("create", about, func(c Open) string { return c.ID })),
 		part.On(KindClose, l.close, part.Audited("delete", about, func(c Close) string { return c.ID })),
-		part.On(KindMove, l.move, part.Silent("says what was written")),
+		part.On(KindMove, l.move, part.Unaudited("says what was written")),
 	}
 }
 

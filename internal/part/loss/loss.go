@@ -193,7 +193,7 @@ func (s *List) Commands() []part.Command {
 		e.Machine.LoseSilence(a.Since, "", a.ExperimentID)
 		return part.Nothing{}, nil
 	}
-	silent := part.Silent("says what happened to a node")
+	silent := part.Unaudited("says what happened to a node")
 	return []part.Command{part.On(KindReport, report, silent), part.On(KindAbsence, absent, silent)}
 }
 

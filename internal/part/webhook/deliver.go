@@ -57,7 +57,7 @@ const (
 
 // Deliverer delivers events while its node leads: to each endpoint one message at
 // a time, in the order of the log; what fails is tried again, by the schedule of
-// Rest, before anything behind it is sent.
+// Backoff, before anything behind it is sent.
 type Deliverer struct {
 	node    Node
 	log     zerolog.Logger
@@ -276,7 +276,7 @@ func (d *Deliverer) complete(r *result) {
 			s.FailingSince = now
 			log.Warn().Int("status", a.Status).Str("reason", a.Reason).Msg("a webhook did not take a message; trying again")
 		}
-		rest := max(Rest(s.Failures, rand.Float64()), min(a.RetryAfter, maxRest))
+		rest := max(Backoff(s.Failures, rand.Float64()), min(a.RetryAfter, maxRest))
 		s.NextAttempt = now + decision.Time(rest.Milliseconds())
 		s.LastFailure, s.FailureReason, s.FailureStatus = now, a.Reason, a.Status
 		s.Gone, s.dirty = a.Status == http.StatusGone, true

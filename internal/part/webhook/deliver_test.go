@@ -277,7 +277,7 @@ func TestFailuresAreTriedAgainInOrder(t *testing.T) {
 			t.Fatalf("%d attempts, want %d, each with its own signature", len(times), failures+1)
 		}
 		for i := 1; i < len(times); i++ {
-			mean := Rest(uint64(i), 0.5)
+			mean := Backoff(uint64(i), 0.5)
 			if d := times[i].Sub(times[i-1]); d < mean*8/10 || d > mean*12/10+pollInterval {
 				t.Errorf("attempt %d came after %v, want %v ± a fifth", i, d, mean)
 			}

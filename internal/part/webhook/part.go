@@ -42,7 +42,7 @@ func (s *Set) Commands() []part.Command {
 		part.On(KindCreate, s.applyCreate, part.Audited("create", s.entity(), func(c Put) string { return c.ID })).Growing(),
 		part.On(KindUpdate, s.applyUpdate, part.Audited("update", s.entity(), func(c Put) string { return c.ID })),
 		part.On(KindDelete, s.applyDelete, part.Audited("delete", s.entity(), func(c Ref) string { return c.ID })),
-		part.On(KindReport, s.applyReports, part.Silent("says what was done; a webhook that it disables has an entry")),
+		part.On(KindReport, s.applyReports, part.Unaudited("says what was done; a webhook that it disables has an entry")),
 	}
 }
 

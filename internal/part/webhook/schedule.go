@@ -14,9 +14,9 @@ var backoff = []time.Duration{
 // failed together do not come back together.
 const jitter = 0.2
 
-// Rest returns how long an endpoint rests after so many failures in a row. u is
+// Backoff returns how long an endpoint rests after so many failures in a row. u is
 // uniform in [0, 1).
-func Rest(failures uint64, u float64) time.Duration {
+func Backoff(failures uint64, u float64) time.Duration {
 	if failures == 0 {
 		return 0
 	}

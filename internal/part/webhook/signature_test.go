@@ -129,13 +129,13 @@ func TestSecretsAreNotPrinted(t *testing.T) {
 }
 
 func TestRest(t *testing.T) {
-	if d := Rest(0, 0.9); d != 0 {
+	if d := Backoff(0, 0.9); d != 0 {
 		t.Errorf("without a failure: %v", d)
 	}
 	before := time.Duration(0)
 	for n := uint64(1); n < 12; n++ {
 		want := backoff[min(int(n), len(backoff))-1]
-		least, mean, most := Rest(n, 0), Rest(n, 0.5), Rest(n, 1)
+		least, mean, most := Backoff(n, 0), Backoff(n, 0.5), Backoff(n, 1)
 		if mean != want || least != want*8/10 || most != want*12/10 || mean < before {
 			t.Errorf("after %d failures: %v to %v around %v, want %v", n, least, most, mean, want)
 		}

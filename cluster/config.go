@@ -148,6 +148,8 @@ type Config struct {
 	TimeAgreed func(now int64)
 	// stepAfter replaces defaultStepAfter in tests; zero: it does not.
 	stepAfter time.Duration
+	// maxLag does the same for defaultMaxLag.
+	maxLag time.Duration
 
 	// faults is put between Raft and the log store by tests.
 	faults func(raft.LogStore) raft.LogStore

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -11,10 +12,11 @@ import (
 // fabric is a network that a test can cut: what is cut neither connects nor
 // passes a byte, without an error, as when a cable is pulled.
 type fabric struct {
-	mu    sync.Mutex
-	cut   map[[2]string]bool // from the dialling node to the other
-	names map[string]string  // address to node
-	conns map[*wireConn]struct{}
+	mu     sync.Mutex
+	cut    map[[2]string]bool // from the dialling node to the other
+	names  map[string]string  // address to node
+	conns  map[*wireConn]struct{}
+	narrow atomic.Value // the id of a node to which large writes fail
 }
 
 func newFabric() *fabric {
@@ -148,6 +150,9 @@ func (c *wireConn) Read(b []byte) (int, error) {
 func (c *wireConn) Write(b []byte) (int, error) {
 	if severed, _ := c.state(); severed {
 		return len(b), nil
+	}
+	if len(b) > 1400 && c.fabric.narrow.Load() == c.to {
+		return 0, errors.New("injected: too large")
 	}
 	return c.Conn.Write(b)
 }

@@ -37,6 +37,7 @@ type Node struct {
 	clock        *logClock
 	witness      *witness.Witness
 	oneWay       oneWay
+	lagsUntil    atomic.Uint64 // an index; see lag.go
 
 	unconfirmed   *commit.Unconfirmed
 	marks         readMarks

@@ -1,15 +1,18 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 )
 
 // wiredTrio starts three nodes on a network that can be cut, and returns when all are ready.
 func wiredTrio(t *testing.T) (c *trio, f *fabric, lead int) {
 	f, c = newFabric(), newTrio(t, nil)
 	for i := range c.cfgs {
+		c.cfgs[i].maxLag = time.Second
 		c.cfgs[i].Transport = f.listen(t, c.cfgs[i].NodeID, c.cfgs[i].Listen)
 	}
 	c.start(t, 0, 1, 2)
@@ -63,4 +66,16 @@ func TestLeaderThatNobodyCanConnectToStepsDown(t *testing.T) {
 		ready(t, n)
 		proposeUntil(t, n, "after")
 	}
+}
+
+func TestAFollowerThatGetsOnlyHeartbeats(t *testing.T) {
+	t.Parallel()
+	c, f, lead := wiredTrio(t)
+	n := c.nodes[(lead+1)%3]
+	f.narrow.Store(n.cfg.NodeID)
+	proposeUntil(t, c.nodes[lead], strings.Repeat("x", 3000))
+	eventually(t, "a follower that says so", func() bool { return errors.Is(n.Ready(), errLag) && n.Outdated() })
+	must(t, n.Serving())
+	f.narrow.Store("")
+	eventually(t, "a follower that has caught up", func() bool { return n.Ready() == nil && !n.Outdated() })
 }

@@ -59,6 +59,7 @@ func (n *Node) startPort() {
 	n.work.Go(n.maintainMembership)
 	n.work.Go(n.exchangeNotes)
 	n.work.Go(n.watchMajority)
+	n.work.Go(n.watchLag)
 	n.work.Go(n.watchLeaderLink)
 	n.work.Go(n.watchCalls)
 	n.work.Go(func() {

@@ -140,10 +140,10 @@ func (n *Node) Stale() bool {
 	return id == ""
 }
 
-// Outdated says that others may have writes that this node does not get: it is Stale, or its
+// Outdated says that others may have writes that this node does not get: it is Stale, it lags, or its
 // disk is full and there are others, or it has not caught up since.
 func (n *Node) Outdated() bool {
-	return n.Stale() || n.leftBehind() || n.full.is.Load() && len(n.raft.GetConfiguration().Configuration().Servers) > 1
+	return n.Stale() || n.lags() || n.leftBehind() || n.full.is.Load() && len(n.raft.GetConfiguration().Configuration().Servers) > 1
 }
 
 // Ready returns nil when the node can take writes: it knows a leader and can connect to it, its log
@@ -164,6 +164,9 @@ func (n *Node) Ready() error {
 	}
 	if err := n.Serving(); err != nil {
 		return err
+	}
+	if n.lags() {
+		return errLag
 	}
 	return n.checkLeaderLink()
 }

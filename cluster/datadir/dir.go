@@ -103,6 +103,10 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 	if d.Log, err = logstore.Open(path, false); err != nil {
 		return nil, err
 	}
+	if d.Log.HeaderDamaged {
+		log.Error().Str("file", d.Log.Path).Msg("a header of the log was damaged, so its last write may be missing. A node alone may have lost acknowledged outcomes: " +
+			"send those of its last seconds again, with their idempotency keys, and check the disk")
+	}
 	store, err := snapshot.Open(filepath.Join(path, SnapshotsName), snapshot.Options{Retain: o.Retain, FS: countedFS{snapshot.OS{}, o.Progress}})
 	if err != nil {
 		return nil, err

@@ -53,6 +53,9 @@ type Store struct {
 	Roster *Roster      // at the end of the log
 	cache  *recordCache // nil: none
 
+	// HeaderDamaged says that the last write before Open may be missing.
+	HeaderDamaged bool
+
 	// To be set before the first use:
 	KeepAfter func() uint64       // entries after this index must stay
 	Applied   func() uint64       // entries up to this index were applied, and must not be replaced
@@ -83,12 +86,13 @@ func Open(dir string, readOnly bool) (s *Store, err error) {
 	if err := checkLength(path); err != nil {
 		return nil, err
 	}
+	damaged := headerDamaged(path)
 	bolt, err := openBolt(path, readOnly)
 	if err != nil {
 		return nil, decision.Errorf(decision.KindInternal, "log %s cannot be opened: %v; another process may hold it, or it is damaged: then rebuild this node from its peers", path, err)
 	}
 	return &Store{
-		bolt: bolt, Path: path, Roster: new(Roster),
+		bolt: bolt, Path: path, Roster: new(Roster), HeaderDamaged: damaged,
 		KeepAfter: func() uint64 { return 0 },
 		Applied:   func() uint64 { return 0 },
 		OnFail:    func(error) {},

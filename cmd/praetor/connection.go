@@ -43,7 +43,7 @@ func (s *staleAnswers) report(w io.Writer, command string) int {
 	if !s.Load() {
 		return exitOK
 	}
-	fmt.Fprintln(w, "praetor: the answer may lack acknowledged writes: its node knows no leader, or its disk is full. Ask another node with --url")
+	fmt.Fprintln(w, "praetor: the answer may lack acknowledged writes: its node knows no leader, lags, or has a full disk. Ask another node with --url")
 	if command == "export" || command == "verify" { // these promise to be complete
 		return exitFailed
 	}

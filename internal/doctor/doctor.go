@@ -183,6 +183,7 @@ const otherData = "with other data"
 var problems = []struct{ words, runbook, do string }{
 	// First: this problem quotes an error that is about the leader.
 	{"cannot connect to it", "praetornodetakesnowrites", "check the firewall and the route from this node to the leader's node port"},
+	{"arrive late or never", "praetornodetakesnowrites", "take it out of the balancer, and stop no other voter meanwhile"},
 	{"no majority has stored", "praetornodetakesnowrites", "look at the disks of the other nodes"},
 	{" is before ", "praetorclockwrong", "its certificate is not valid yet: check the clock of the node that you asked, and of the machine that made the certificate"},
 	{"certificate", "renew-certificates", "check the certificates of both nodes, and their CA"},

@@ -73,6 +73,9 @@ func checkColumns(r io.ReaderAt, file *parquet.File, c *parquet.Column) error {
 	return nil
 }
 
+// maxSchema bounds the columns and groups of a file. Each takes memory for its whole path.
+const maxSchema = 1 << 15
+
 // checkSchema refuses groups of more columns than there are, and groups that are nested too deeply.
 func checkSchema(footer []byte) error {
 	var m struct {
@@ -82,6 +85,9 @@ func checkSchema(footer []byte) error {
 	}
 	if err := thrift.NewDecoder(new(thrift.CompactProtocol).NewReader(bytes.NewReader(footer))).Decode(&m); err != nil {
 		return err
+	}
+	if len(m.Schema) > maxSchema {
+		return fmt.Errorf("%w: has %d columns and groups, want at most %d", ErrLimit, len(m.Schema), maxSchema)
 	}
 	var missing []int32 // children of each open group
 	for _, column := range m.Schema {

@@ -52,10 +52,12 @@ func TestFootersThatClaimTooMuch(t *testing.T) {
 		"a name of 2 GiB":        "\x29\x1c\x48\xff\xff\xff\xff\x07\x00\x00",
 		"a group of two billion": "\x29\x1c\x55\xfe\xff\xff\xff\x0f\x00\x00",
 		"groups in groups":       "\x29\xfc\x64" + strings.Repeat("\x55\x02\x00", 100) + "\x00",
+		"five million strings":   "\x29\xf8\xc0\x96\xb1\x02" + strings.Repeat("\x00", 5_000_001),
+		"65 536 columns":         "\x29\xfc\x80\x80\x04" + strings.Repeat("\x00", 65_537),
 		"structs in structs":     strings.Repeat("\xfc", 100) + strings.Repeat("\x00", 101),
 	} {
 		r := withFooter(footer)
-		if _, err := Open(r, r.Size()); !errors.Is(err, errClaim) {
+		if _, err := Open(r, r.Size()); !errors.Is(err, errClaim) && !errors.Is(err, ErrLimit) {
 			t.Errorf("%s: got %v, want it refused", name, err)
 		}
 	}

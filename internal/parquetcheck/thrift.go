@@ -24,6 +24,8 @@ const (
 	maxDepth = 64
 	// maxStructs bounds the structs in lists: each may be one byte in the file, and hundreds in memory.
 	maxStructs = 1 << 20
+	// maxItems bounds the items of all lists.
+	maxItems = 4 * maxStructs
 )
 
 var errClaim = errors.New("the file claims more than it has, or than is permitted")
@@ -42,6 +44,7 @@ func structSize(b []byte) (int, error) {
 type walker struct {
 	rest    []byte
 	structs uint64
+	listed  uint64
 	decoded int64 // bytes that the runs and differences so far expand to
 	failed  bool
 	expands bool // it failed because the values take too much memory
@@ -103,6 +106,9 @@ func (w *walker) items(depth int) {
 	n, kind := w.head()
 	if n == 15 {
 		n = w.number()
+	}
+	if w.listed += n; w.listed > maxItems {
+		w.fail()
 	}
 	if kind == typeStruct {
 		if w.structs += n; w.structs > maxStructs {

@@ -361,7 +361,7 @@ func TestSortInRuns(t *testing.T) {
 func TestFileChangedWhileRead(t *testing.T) {
 	root := folder(t, map[string]string{"acme/e.csv": goodExposures, "acme/r.csv": goodRewards})
 	s := source(root, "e.csv", "r.csv")
-	err := s.open(&s.config.Exposures, func(table) error {
+	err := s.open(t.Context(), &s.config.Exposures, func(table) error {
 		return os.WriteFile(filepath.Join(root, "acme", "e.csv"), []byte(goodExposures+"u,1,a\n"), 0o644)
 	})
 	if decision.KindOf(err) != decision.KindUnavailable {

@@ -45,7 +45,9 @@ type column struct {
 
 func newParquet(r io.ReaderAt, size int64, what string, most int64) (table, error) {
 	f, err := parquetcheck.Open(r, size, parquet.ReadBufferSize(64<<10))
-	if err != nil {
+	if errors.Is(err, parquetcheck.ErrLimit) {
+		return nil, warehouse.Fault(warehouse.ReasonLimit, nil, "%s: %v", what, err)
+	} else if err != nil {
 		return nil, damaged(what, err)
 	}
 	t := &parquetTable{source: r, file: f, what: what, most: max(most, leastPages), groups: f.RowGroups()}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -142,7 +143,7 @@ func (s *Source) Test(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		err := s.open(f.file, func(t table) error {
+		err := s.open(ctx, f.file, func(t table) error {
 			m := f.file.Mapping.Implied(f.kind, t.columns())
 			return m.Find(what(f.file), t.columns())
 		})
@@ -170,7 +171,7 @@ type table interface {
 
 // open calls f with a file's table. A file that changes meanwhile is an error, and
 // so is what f panics with: the library that reads Parquet does on damaged files.
-func (s *Source) open(f *File, use func(table) error) (err error) {
+func (s *Source) open(ctx context.Context, f *File, use func(table) error) (err error) {
 	file, size, err := s.find(f)
 	if err != nil {
 		return err
@@ -183,9 +184,11 @@ func (s *Source) open(f *File, use func(table) error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = warehouse.Fault(warehouse.ReasonData, fmt.Errorf("panic: %v", p), "%s is damaged", what(f))
+		} else if err != nil && ctx.Err() != nil {
+			err = warehouse.Fault(warehouse.ReasonTimeout, ctx.Err(), "%s could not be read in time", what(f))
 		}
 	}()
-	t, err := s.newTable(file, size, f)
+	t, err := s.newTable(ctx, file, size, f)
 	if err != nil {
 		return err
 	}
@@ -249,9 +252,22 @@ func unreadable(f *File, err error) error {
 	return warehouse.Fault(warehouse.ReasonSetup, err, msg, what(f))
 }
 
-func (s *Source) newTable(file *os.File, size int64, f *File) (table, error) {
+// timedFile fails once its context has ended. A small Parquet file can have endless pages and no row.
+type timedFile struct {
+	ctx  context.Context
+	file io.ReaderAt
+}
+
+func (f timedFile) ReadAt(b []byte, at int64) (int, error) {
+	if err := f.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return f.file.ReadAt(b, at)
+}
+
+func (s *Source) newTable(ctx context.Context, file *os.File, size int64, f *File) (table, error) {
 	if f.format() == Parquet {
-		return newParquet(file, size, what(f), s.options.PageBytes)
+		return newParquet(timedFile{ctx, file}, size, what(f), s.options.PageBytes)
 	}
 	return newCSV(file, what(f))
 }
@@ -260,7 +276,7 @@ func (s *Source) newTable(file *os.File, size int64, f *File) (table, error) {
 func read[E any](ctx context.Context, s *Source, f *File, kind warehouse.Kind, codec codec[E],
 	bind func(*warehouse.Mapping, string, []string) (warehouse.Rows[E], error)) (*sorted[E], error) {
 	sorter := newSorter(codec, s.options.SortBytes, s.options.Temp)
-	err := s.open(f, func(t table) error {
+	err := s.open(ctx, f, func(t table) error {
 		m := f.Mapping.Implied(kind, t.columns())
 		rows, err := bind(&m, what(f), t.columns())
 		if err != nil {
@@ -284,7 +300,7 @@ func readRows[E any](ctx context.Context, s *Source, t table, rows warehouse.Row
 	cells := make([]warehouse.Cell, len(t.columns()))
 	for n := int64(1); ; n++ {
 		if n%someRows == 0 && ctx.Err() != nil {
-			return warehouse.Fault(warehouse.ReasonTimeout, ctx.Err(), "%s could not be read in time", what(f))
+			return ctx.Err()
 		}
 		ok, err := t.next(cells)
 		if err != nil || !ok {

@@ -1,8 +1,10 @@
 package httpapi
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
@@ -231,6 +233,48 @@ func TestReasonsAreOfTheAdaptedScores(t *testing.T) {
 		distance := logit(first.Score) - logit(max(r.Scores[1].Score, 0x1p-24))
 		if first.OfferID != "dear" || fmt.Sprint(got) != fields || math.Abs(2*sum-distance) > 1e-6 {
 			t.Errorf("%s: first is %+v, want dear with the reasons %s, which add up to %v", mode, first, fields, distance/2)
+		}
+	}
+}
+
+// Arrears lower a loan from 40 to 30 %, the other offer has 4 %, and gender does nothing.
+func TestWhatAllLikeIsNoReasonOfAField(t *testing.T) {
+	a, rng := startAPI(t), rand.New(rand.NewPCG(1, 2))
+	types := []string{"logistic_regression", "online_learner"}
+	for _, kind := range types {
+		a.create(fmt.Sprintf(`{"key":%q,"name":"m","modelType":%[1]q}`, kind))
+	}
+	for range 12 {
+		rows := make([]string, 1000)
+		for i := range rows {
+			offer, arrears, outcome := rng.IntN(2), rng.IntN(2), "dismiss"
+			if rng.Float64() < []float64{0.4 - 0.1*float64(arrears), 0.04}[offer] {
+				outcome = "accept"
+			}
+			rows[i] = fmt.Sprintf(`{"customerId":"c%d","offerId":"o%d","outcome":%q,"attributes":{"arrears":%t,"gender":"g%d"}}`, rng.Int(), offer, outcome, arrears == 1, rng.IntN(2))
+		}
+		a.testServer.do(post, "/api/v1/respond/bulk", a.service, `{"outcomes":[`+strings.Join(rows, ",")+`]}`)
+	}
+	for _, kind := range types {
+		a.must(200, post, "/api/v1/algorithm-models/"+kind+"/train", a.admin, "")
+		r := a.must(200, post, "/api/v1/algorithm-models/"+kind+"/score-offer-set?explain=true", a.service, `{"customerAttributes":{"arrears":true,"gender":"g0"},"offers":[{"id":"o0"},{"id":"o1"}]}`)
+		var got struct {
+			Scores []struct {
+				Reasons []struct {
+					Field        string
+					Contribution float64
+				}
+			}
+		}
+		if err := json.Unmarshal(r.body, &got); err != nil {
+			t.Fatal(err)
+		}
+		of := map[string]float64{}
+		for _, reason := range got.Scores[0].Reasons {
+			of[reason.Field] = reason.Contribution
+		}
+		if of["arrears"] >= 0 || math.Abs(of["gender"]) > 0.08 || of["offer.id"] < 1 {
+			t.Errorf("%s: got %v, want the offer, arrears against it, and next to nothing of gender", kind, of)
 		}
 	}
 }

@@ -249,6 +249,8 @@ type Explanation struct {
 	Value   float64 // points (when Rule) or contribution
 	Rule    bool    // a scorecard's rule or bin
 	Matched bool    // when Rule: whether it applied
+	// OfOffer is the part of Value that the offer brings with any value of the field. It says nothing of the customer.
+	OfOffer float32
 }
 
 // Example is one labelled outcome, as a learner sees it. It is valid only

@@ -200,7 +200,8 @@ func (a *Answer) distinguish() {
 		baseline, parts := a.target.partsOf(&ranked[i])
 		mean[part{name: offer}] += baseline / n
 		for _, e := range parts {
-			mean[part{e.Name, e.Rule}] += e.Value / n
+			mean[part{e.Name, e.Rule}] += (e.Value - float64(e.OfOffer)) / n
+			mean[part{name: offer}] += float64(e.OfOffer) / n
 		}
 	}
 	for i := range ranked {
@@ -208,7 +209,8 @@ func (a *Answer) distinguish() {
 		baseline, parts := a.target.partsOf(o)
 		own := map[part]float64{{name: offer}: baseline}
 		for _, e := range parts {
-			own[part{e.Name, e.Rule}] += e.Value
+			own[part{e.Name, e.Rule}] += e.Value - float64(e.OfOffer)
+			own[part{name: offer}] += float64(e.OfOffer)
 		}
 		for p, average := range mean {
 			if above := own[p] - average; math.Abs(above) > leastReason {

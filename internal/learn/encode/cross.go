@@ -2,6 +2,8 @@ package encode
 
 import (
 	"encoding/json"
+	"math"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/hash"
@@ -105,4 +107,35 @@ var fifths = [...]float64{-0.8416, -0.2533, 0.2533, 0.8416}
 // Bucket returns the bucket of a pair of levels in either order.
 func Bucket(a, b Level) uint32 {
 	return uint32(hash.Murmur(uint64(a)+uint64(b)) % CrossBuckets)
+}
+
+// fewValues bounds the categories that MeanCross looks at.
+const fewValues = 16
+
+// MeanCross returns learn.Explanation.OfOffer: the mean of an offer's crosses with all values of a field that have one.
+// A fit spreads what is good about an offer over all its crosses. It is 0 for a set, and for a field with many categories.
+// v is the row's value, and levelOf gives the level of another. A field of numbers has no categories.
+func MeanCross[T any](v *decision.Field, field Level, categories map[string]T, levelOf func(decision.Field) Level, cross func(Level) float64) float32 {
+	all := make([]float64, 0, fewValues)
+	switch {
+	case v.Kind == decision.Member || len(categories) > fewValues || levelOf(*v) == 0 || cross(levelOf(*v)) == 0:
+	case v.Kind == decision.Bool:
+		all = append(all, cross(levelOf(decision.Field{Kind: v.Kind})), cross(levelOf(decision.Field{Kind: v.Kind, Num: 1})))
+	case categories == nil:
+		for _, x := range [...]float64{-1, -0.5, 0, 0.5, 1} { // one of each bin
+			all = append(all, cross(field.Bin(x)))
+		}
+	default:
+		for text := range categories {
+			all = append(all, cross(field.Category(&decision.Field{Kind: decision.Text, Text: text})))
+		}
+		slices.Sort(all) // so that the sum is always the same
+	}
+	var sum, n float64
+	for _, c := range all {
+		if c != 0 {
+			sum, n = sum+c, n+1
+		}
+	}
+	return float32(min(max(sum/max(n, 1), -math.MaxFloat32), math.MaxFloat32))
 }

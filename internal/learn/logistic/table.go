@@ -54,7 +54,7 @@ func (t *table) Score(req *learn.Request, res *learn.Result) {
 		}
 		z += c
 		if req.Explain && (values != nil || c != f.average) {
-			res.Explanations = append(res.Explanations, learn.Explanation{Name: f.name, Value: c - f.average})
+			res.Explanations = append(res.Explanations, learn.Explanation{Name: f.name, Value: c - f.average, OfOffer: t.meanCross(offer, f, values)})
 		}
 		baseline += f.average
 	}
@@ -68,6 +68,14 @@ func (t *table) Score(req *learn.Request, res *learn.Result) {
 		encode.SortExplanations(res.Explanations)
 	}
 	res.Score = learn.Sigmoid(z)
+}
+
+func (t *table) meanCross(offer encode.Level, f *field, values decision.Row) float32 {
+	if offer == 0 || !f.crossed || len(values) != 1 {
+		return 0
+	}
+	return encode.MeanCross(&values[0], f.level, f.categories,
+		func(v decision.Field) encode.Level { return f.levelOf(&v) }, func(l encode.Level) float64 { return t.cross(offer, l) })
 }
 
 // addMembers adds the crosses of the offer with the members of a set to sum.

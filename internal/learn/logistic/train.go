@@ -1,6 +1,7 @@
 package logistic
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"math/rand/v2"
@@ -140,7 +141,8 @@ func (t *training) rescan(ctx context.Context, p *profile, places layout, src le
 	return filled, err
 }
 
-// fit fits and measures.
+// fit fits and measures. If that leaves misfits, it fits again and corrects them. The held-out rows
+// can refuse the second fit: a few customers with many rows also make misfits.
 func (t *training) fit(ctx context.Context) (learn.Metrics, error) {
 	p := learn.Passes[*model]{
 		Epochs: t.cfg.epochs, Rows: t.d.rows, Fitting: t.d.fitting, Read: designed, Measured: measured,
@@ -152,5 +154,22 @@ func (t *training) fit(ctx context.Context) (learn.Metrics, error) {
 	}
 	m, metrics, err := p.Fit(ctx, t.opts)
 	t.m = m
+	heldOut := t.d.rows - t.d.fitting
+	if err != nil || heldOut == 0 || !t.d.hasCrosses() || t.cfg.l1+t.cfg.l2 > 0 {
+		return metrics, err
+	}
+	if worst, _ := m.misfits(t.d, t.d.rows); len(worst) == 0 {
+		return metrics, nil
+	}
+	p.Epoch = func(ctx context.Context, m *model, rows int) error {
+		return cmp.Or(m.epoch(ctx, t.d, rows, t.rng), m.correct(ctx, t.d, rows))
+	}
+	m, corrected, err := p.Fit(ctx, &learn.TrainOptions{})
+	if err == nil && (corrected.LogLoss-metrics.LogLoss)*float64(heldOut) < chanceLoss {
+		t.m, metrics = m, corrected
+	}
 	return metrics, err
 }
+
+// chanceLoss is by how much the loss of all held-out rows together may be higher by chance.
+const chanceLoss = 3

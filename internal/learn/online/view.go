@@ -94,7 +94,7 @@ func (v *view) Score(req *learn.Request, res *learn.Result) {
 		offers |= f.offer
 		z += c
 		if req.Explain {
-			res.Explanations = append(res.Explanations, learn.Explanation{Name: f.name, Value: c})
+			res.Explanations = append(res.Explanations, learn.Explanation{Name: f.name, Value: c, OfOffer: v.meanCross(offer, f, &values[0])})
 		}
 	}
 	if missing := v.offers &^ offers; missing != 0 {
@@ -173,6 +173,14 @@ func (v *view) cross(offer, value encode.Level) float64 {
 		return 0
 	}
 	return v.crosses.of(encode.Bucket(offer, value))
+}
+
+func (v *view) meanCross(offer encode.Level, f *field, value *decision.Field) float32 {
+	levelOf := func(other decision.Field) encode.Level {
+		_, level, _ := f.term(&other, offer != 0)
+		return level
+	}
+	return encode.MeanCross(value, f.level, f.categories, levelOf, func(l encode.Level) float64 { return v.cross(offer, l) })
 }
 
 // contribution returns w·x of a field's values; known says that one has a weight.

@@ -7300,7 +7300,7 @@ components:
         endpoint: {$ref: "#/components/schemas/EndpointDecisions"}
         excessWarning: {type: boolean, description: "true if a verdict is withheld, as its winner is behind where the most frequent customers count in full (see `excess`); absent otherwise"}
         degradedWarning: {type: boolean, description: "true if there is no verdict, and 1 % or more of the samples of this variant and the champion may be of degraded decisions. These could explain or hide a difference; absent otherwise"}
-        sharedLearning: {type: string, description: "a warning with its remedy, if this variant is a thompson_bandit or epsilon_greedy that also learns from a variant that can choose by customer, or a contextual_bandit that learns from an external_endpoint. It may do worse than it does alone, so autoPromote promotes no other variant; absent otherwise"}
+        sharedLearning: {type: string, description: "a warning with its remedy, if this variant is a thompson_bandit or epsilon_greedy that also learns from a variant that can choose by customer, or a contextual_bandit that learns from an external_endpoint, or a bandit that teaches one that explores less. It may look worse than it is alone, so autoPromote promotes no other variant; absent otherwise"}
         sharedLearningWarning: {type: boolean, description: "true if this challenger's comparison with the champion, by rate or value, goes against a variant with `sharedLearning`. `anytime` is unchanged; absent otherwise"}
         heldBack:
           type: array

@@ -596,7 +596,7 @@ func (c *Catalogue) Results(tenantID, id string, at decision.Time) (*Experiment,
 		return nil, experiment.Results{}, err
 	}
 	r := x.results(at)
-	r.WarnOfSharedLearning(t.sharingBandits(x, c.settings.Level, filters{}))
+	r.WarnOfSharedLearning(t.sharingBandits(x, c.settings.Level, learners{}))
 	return x.Experiment, r, nil
 }
 

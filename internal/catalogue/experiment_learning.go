@@ -1,7 +1,6 @@
 package catalogue
 
 import (
-	"encoding/json"
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -11,9 +10,6 @@ import (
 // levelSharedLearning is the level of the log from which an experiment stores its sharedLearning.
 const levelSharedLearning = 18
 
-// levelHiddenInputs is the level of the log from which a contextual bandit counts as misled by an endpoint.
-const levelHiddenInputs = 20
-
 // sharedLearning is what sharingBandits found before the last change of one of an experiment's models.
 // A new filter does not repair the samples, so it must not end the warning and release a promotion.
 type sharedLearning struct {
@@ -22,8 +18,8 @@ type sharedLearning struct {
 }
 
 // sharingBandits returns the ids of an experiment's bandits that learn, or have learned,
-// from a variant that can mislead them. Variants without traffic are left out.
-func (t *tenant) sharingBandits(x *experimentRecord, level uint8, read filters) []string {
+// from a variant that can mislead them, or that explore for one. Variants without traffic are left out.
+func (t *tenant) sharingBandits(x *experimentRecord, level uint8, read learners) []string {
 	ids := slices.Clone(x.shared.Bandits)
 	if x.shared.Final {
 		return ids
@@ -35,43 +31,22 @@ func (t *tenant) sharingBandits(x *experimentRecord, level uint8, read filters) 
 		}
 	}
 	for _, m := range serving {
-		misleads := func(rival *ModelRecord) bool {
-			return seesMore(rival.ModelType, m.ModelType, level) && read.learnsFrom(m, rival)
-		}
-		if !slices.Contains(ids, m.ID) && slices.ContainsFunc(serving, misleads) {
+		harms := func(rival *ModelRecord) bool { return read.of(m).HarmedBy(read.of(rival), level) }
+		if !slices.Contains(ids, m.ID) && slices.ContainsFunc(serving, harms) {
 			ids = append(ids, m.ID)
 		}
 	}
 	return ids
 }
 
-// seesMore reports whether a rival can choose by something that a bandit does not see. A bandit with
-// arms sees nothing of a customer, and an endpoint may look customers up in its own data.
-func seesMore(rival, bandit decision.ModelType, level uint8) bool {
-	if bandit == decision.ContextualBandit {
-		return rival == decision.ExternalEndpoint && level >= levelHiddenInputs
+// learners remembers what was read of models, as many experiments may have the same ones.
+type learners map[*ModelRecord]*experiment.Learner
+
+func (read learners) of(m *ModelRecord) *experiment.Learner {
+	if read[m] == nil {
+		read[m] = experiment.ReadLearner(m.ModelType, m.Family, m.Config, m.LearningConfig)
 	}
-	return bandit.HasArms() && !rival.HasArms()
-}
-
-// sources is the part of a model's filter that says whose decisions it learns from.
-type sources struct {
-	ModelIDOnly bool
-	Families    decision.NameSet
-}
-
-// filters remembers the sources of models, as many experiments may have the same ones.
-type filters map[*ModelRecord]sources
-
-// learnsFrom reports whether a model's filter admits decisions of another model, as learn.Spec.Admits does.
-func (read filters) learnsFrom(m, other *ModelRecord) bool {
-	f, known := read[m]
-	if !known {
-		var config struct{ Filter sources }
-		_ = json.Unmarshal(m.LearningConfig, &config) // checked when it was set
-		f, read[m] = config.Filter, config.Filter
-	}
-	return !f.ModelIDOnly && (m.Family == other.Family || f.Families.Has(other.Family) || f.Families.Has("*"))
+	return read[m]
 }
 
 // storeSharedLearning must be called before a model is updated or deleted.
@@ -81,9 +56,9 @@ func (t *tenant) storeSharedLearning(modelID string, level uint8) {
 	}
 	isBandit := func(v experiment.Variant) bool {
 		m := t.models[v.ModelID]
-		return m != nil && seesMore(decision.ExternalEndpoint, m.ModelType, level)
+		return m != nil && experiment.SeesMore(decision.ExternalEndpoint, m.ModelType, level)
 	}
-	read := filters{}
+	read := learners{}
 	for _, x := range t.experiments {
 		if x.StartedAt != 0 && x.Uses(modelID) && slices.ContainsFunc(x.plan.Variants, isBandit) {
 			x.shared = sharedLearning{Bandits: t.sharingBandits(x, level, read), Final: !x.running()}

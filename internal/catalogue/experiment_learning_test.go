@@ -14,6 +14,7 @@ func TestWhichBanditsLearnFromARival(t *testing.T) {
 		level              uint8
 		bandit, rival      decision.ModelType
 		family, learning   string // of the rival, of the bandit
+		config, ofRival    string // the rival's config and learningConfig
 		movedTo, later     string // the same after the start
 		draft, idle, ended bool
 		deleted, want      bool
@@ -34,9 +35,15 @@ func TestWhichBanditsLearnFromARival(t *testing.T) {
 		"removed after the end":   {ended: true, learning: own, later: `{}`},
 		"rival moves out":         {movedTo: "g", want: true},
 		"winner moves in":         {ended: true, family: "g", movedTo: "f"},
-		"an endpoint":             {bandit: decision.ContextualBandit, rival: decision.ExternalEndpoint, level: levelHiddenInputs, later: own, want: true},
+		"an endpoint":             {bandit: decision.ContextualBandit, rival: decision.ExternalEndpoint, level: experiment.LevelHiddenInputs, later: own, want: true},
 		"endpoint, older level":   {bandit: decision.ContextualBandit, rival: decision.ExternalEndpoint},
-		"the same inputs":         {bandit: decision.ContextualBandit, level: levelHiddenInputs},
+		"the same inputs":         {bandit: decision.ContextualBandit, level: experiment.LevelHiddenInputs},
+		"rival explores less":     {level: experiment.LevelExploration, rival: decision.EpsilonGreedy, config: `{"epsilon":0.05}`, want: true},
+		"less, but alone":         {level: experiment.LevelExploration, rival: decision.EpsilonGreedy, config: `{"epsilon":0.05}`, ofRival: own},
+		"less, older level":       {rival: decision.EpsilonGreedy, config: `{"epsilon":0.05}`},
+		"as much":                 {level: experiment.LevelExploration, rival: decision.EpsilonGreedy},
+		"another type":            {level: experiment.LevelExploration, bandit: decision.ThompsonBandit, rival: decision.EpsilonGreedy},
+		"rival never explores":    {level: experiment.LevelExploration, bandit: decision.ThompsonBandit, rival: decision.EpsilonGreedy, config: `{"epsilon":0}`, want: true},
 		"rival deleted":           {ended: true, deleted: true, want: true},
 	} {
 		ok := func(_ any, err error) {
@@ -48,7 +55,8 @@ func TestWhichBanditsLearnFromARival(t *testing.T) {
 		c.SetSettings(Settings{Level: cmp.Or(tc.level, levelSharedLearning)})
 		newTenant(t, c, "t")
 		ok(c.CreateModel("t", "a", &ModelFields{Key: new("a"), Name: new("a"), ModelType: new(cmp.Or(tc.bandit, decision.EpsilonGreedy)), Family: new("f"), LearningConfig: []byte(cmp.Or(tc.learning, `{}`))}, 1))
-		ok(c.CreateModel("t", "b", &ModelFields{Key: new("b"), Name: new("b"), ModelType: new(cmp.Or(tc.rival, decision.Scorecard)), Family: new(cmp.Or(tc.family, "f"))}, 1))
+		ok(c.CreateModel("t", "b", &ModelFields{Key: new("b"), Name: new("b"), ModelType: new(cmp.Or(tc.rival, decision.Scorecard)), Family: new(cmp.Or(tc.family, "f")),
+			Config: []byte(cmp.Or(tc.config, `{}`)), LearningConfig: []byte(cmp.Or(tc.ofRival, `{}`))}, 1))
 		d := experiment.Between("a", "b")
 		d.Key, d.Name, d.Status = "x", "x", experiment.StatusActive
 		if tc.draft {
@@ -77,8 +85,8 @@ func TestWhichBanditsLearnFromARival(t *testing.T) {
 }
 
 func TestAFilterIsReadOnceForAllExperiments(t *testing.T) {
-	read, m := filters{}, &ModelRecord{Model: Model{LearningConfig: []byte(`{"filter":{"families":["g"]}}`)}}
-	if n := testing.AllocsPerRun(100, func() { read.learnsFrom(m, m) }); n > 0 {
+	read, m := learners{}, &ModelRecord{Model: Model{LearningConfig: []byte(`{"filter":{"families":["g"]}}`)}}
+	if n := testing.AllocsPerRun(100, func() { read.of(m) }); n > 0 {
 		t.Errorf("%v allocations for each pair of variants, want 0", n)
 	}
 }

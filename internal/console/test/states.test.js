@@ -813,3 +813,23 @@ state("the warning of a training stays on the model's page, and a failed one nam
     assert.match(await page.locator(`.needs li:has(a[href="${href}"])`).allInnerTexts().then(String), new RegExp(`The training of ${name} failed`));
   }
 });
+
+state("the dialog of a promotion leaves out the days before the challenger began", async ({ page, api, says, click }) => {
+  const { ids } = await experiment(api, { Old: 10, New: 20, Same: 10 }, 300);
+  await api("POST", "v1/respond/bulk", { outcomes: await times(500, (i) => ({ customerId: `early${i}`, offerId: "card", modelId: ids[0], outcome: "accept", timestamp: ago(10) })) });
+  await says(`models/${ids[1]}`);
+  await click("Make champion");
+  await says("", /Last \d days?\s[^]*Old\s+\d/);
+  assert.ok(Number(/Old\s+(\d+)/.exec(await page.getByRole("dialog").locator("table").innerText())[1]) < 500);
+});
+
+state("a model that is restored to before its training is not fine", async ({ api, says, click }) => {
+  const { id } = await api("POST", "v1/algorithm-models", { key: "m", name: "Cards", modelType: "logistic_regression" });
+  await api("POST", "v1/respond/bulk", { outcomes: await times(300, (i) => ({ customerId: `c${i}`, modelId: id, attributes: { age: i % 7 }, outcome: i % 3 ? "dismiss" : "accept" })) });
+  await api("POST", `v1/algorithm-models/${id}/train`);
+  await says(`models/${id}`, /trained on 300/);
+  await click("Restore version 1");
+  await says("", /This version comes from no training/);
+  await click("Restore version 1");
+  await says("", /Cards is untrained again/);
+});

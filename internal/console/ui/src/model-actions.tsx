@@ -1,8 +1,8 @@
 // What can be done to a model, and what follows for its customers.
 import { h } from "preact";
 import { useState } from "preact/hooks";
-import { ApiError, call, refresh, useGet } from "./api";
-import { auc, field, num, pct } from "./format";
+import { ApiError, call, refresh, useGet, useGets } from "./api";
+import { auc, days, field, num, pct, plural } from "./format";
 import { stopped } from "./models";
 import { Act, Dialog, Problem } from "./parts";
 import { plainly } from "./refusals";
@@ -151,16 +151,21 @@ export function Tested({ test }: { test: any }) {
   return <p class="why">From the test “<a href={`#/tests/${test.id}`}>{test.name}</a>”: <strong>{verdict.answer}.</strong> {verdict.text}</p>;
 }
 
+const monitoring = (id: string, span: number) => `v1/algorithm-models/${id}/monitoring?days=${span}`;
+
+/** Days before a model's first answer are left out: they may have been better or worse for all. */
 function Compare({ models }: { models: { id: string; name: string }[] }) {
+  const ages = useGets(models.map((m) => monitoring(m.id, 14))).flatMap((r) => r.data?.days.filter((d: any) => d.responses).slice(-1) ?? []).map((d) => days(d.date));
+  const span = new Set(ages).size > 1 ? Math.max(Math.min(...ages), 0) + 1 : 14;
   return (
     <table>
-      <thead><tr><th scope="col">Last 14 days</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Accepted</th><th scope="col" class="n">AUC</th></tr></thead>
-      <tbody>{models.map((m) => <Compared key={m.id} {...m} />)}</tbody>
+      <thead><tr><th scope="col">Last {plural(span, "day")}</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Accepted</th><th scope="col" class="n">AUC</th></tr></thead>
+      <tbody>{models.map((m) => <Compared key={m.id} {...m} span={span} />)}</tbody>
     </table>
   );
 }
 
-function Compared({ id, name }: { id: string; name: string }) {
-  const total = useGet<any>(`v1/algorithm-models/${id}/monitoring?days=14`).data?.total;
+function Compared({ id, name, span }: { id: string; name: string; span: number }) {
+  const total = useGet<any>(monitoring(id, span)).data?.total;
   return <tr><th scope="row">{name}</th><td class="n">{total ? num(total.responses) : "–"}</td><td class="n">{pct(total?.rate)}</td><td class="n">{auc(total?.auc)}</td></tr>;
 }

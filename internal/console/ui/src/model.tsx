@@ -76,12 +76,17 @@ function alike(alerts: any[]): any[][] {
   return [...groups.values()];
 }
 
+/** Whether a version of a model that learns only in trainings has had none. */
+const blank = (v: any): boolean => ["logistic_regression", "gradient_boosted", "neural_cf"].includes(v.modelType) && !v.trainingSamples;
+const blankAgain = (m: any): boolean => blank(m) && m.versions?.some((v: any) => v.trainingSamples);
+
 function state(m: any, monitoring: any, loss?: string): string {
   if (m.fault) return `${m.name} is out of service`;
   if (m.status === "paused") return `${m.name} is paused`;
   if (m.status === "archived") return `${m.name} is archived`;
   if (loss) return `${m.name} ${loss}`;
   if (!monitoring) return m.name;
+  if (blankAgain(m)) return `${m.name} is untrained again`;
   const broken = monitoring.alerts.filter((a: any) => !a.closing), alert = worst(broken.filter(due));
   if (alert && alert.severity !== "info") return `${m.name} needs attention`;
   if (broken.some((a: any) => a.severity !== "info")) return `${m.name} has a snoozed alert`;
@@ -96,6 +101,7 @@ function summary(m: any, monitoring: any): string {
   const parts = [modelType(m.modelType)];
   if (m.trainingSamples) parts.push(`trained on ${plural(m.trainingSamples, "answer")}`);
   let text = parts.join(", ") + ".";
+  if (blankAgain(m)) return `${text} Its version in service comes from no training. Unless that was imported, all customers get the same score: train it, or restore another version.`;
   const measured = monitoring?.total.auc ?? m.metrics?.auc;
   if (measured != null) text += ` ${monitoring?.total.auc != null ? "It orders" : "By its stored metrics, it orders"} customers rightly in ${Math.round(measured * 100)} of 100 pairs (AUC ${auc(measured)}).`;
   if (monitoring?.total.responses) text += ` ${pct(monitoring.total.rate)} of ${plural(monitoring.total.responses, "answer")} were a yes in 28 days.`;
@@ -205,6 +211,8 @@ function Versions({ model, path }: { model: any; path: string }) {
       </table></Scroll>
       {asked && <Dialog title={`Restore version ${asked.version}?`} confirm={`Restore version ${asked.version}`} run={() => call("POST", path + "/restore", { version: asked.version })} close={() => setAsked(undefined)}>
         <p>From now on customers are scored by what {model.name} had learned by version {asked.version}. What it knows now is stored as a version, so you can come back.</p>
+        {blank(asked) && <p><strong>This version comes from no training.</strong> Unless it was imported, it gives all customers and offers the same score.</p>}
+        <p>If the model takes part in a running test, this spoils the test.</p>
       </Dialog>}
     </section>
   );

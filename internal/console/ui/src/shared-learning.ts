@@ -7,10 +7,10 @@ export function withSharedLearning(said: Conclusion, r: any, names: Map<string, 
   const bandits = r.variants.filter((v: any) => v.sharedLearning), others = bandits.filter((v: any) => v !== said.winner);
   if (!bandits.length) return said;
   const name = (v: any): string => names.get(v.modelId) ?? (v.variant === "__champion__" ? "the champion" : v.variant);
-  if (!others.length) return { ...said, text: `${said.text} It also learned from another variant here, so its rate alone may differ.` };
+  if (!others.length) return { ...said, text: `${said.text} It shared its answers with another variant here, so its rate alone may differ.` };
   const who = list(others.map(name));
-  const text = `${said.text} In this test, a variant that may know more about customers also teaches ${who}. A bandit can then do worse than it does alone.` +
-    ` For a fair test, set learningConfig.filter.modelIdOnly of ${who} to true by the API, train the model, and start a new test.`;
+  const text = `${said.text} In this test, a variant that may know more about customers also teaches ${who}, or one that tries fewer new offers learns from it. A bandit can then look worse than it is alone.` +
+    ` For a fair test, set learningConfig.filter.modelIdOnly of ${who} and of any other bandit in the test to true by the API, train them, and start a new test.`;
   const unfair = `, but the test may be unfair to ${who}`, broken = said.broken || open;
   if (said.winner) return { answer: `${name(said.winner)} is ahead${unfair}`, text, decided: false, broken };
   const against = !said.broken && r.variants.some((v: any) => v.sharedLearningWarning);

@@ -252,6 +252,8 @@ func TestCostlyRequestsOfATenantTakeTurns(t *testing.T) {
 	waits(a.serialTurns, remove, "/api/v1/customers/c", "", 204)
 	waits(a.serialTurns, remove, "/api/v1/imports/i", "", 404)
 	waits(a.serialTurns, post, "/api/v2/warehouse/connections/c/test", "", 404)
+	large := a.create(`{"key":"l","name":"l","modelType":"bayesian","learningConfig":{"filter":{"offerIds":[` + numbered(keepBytes/4, `"%d"`) + `]}}}`)
+	waits(a.rebuildTurns, put, "/api/v1/algorithm-models/"+large, `{"status":"paused"}`, 200)
 	waits(a.ingestTurns, post, "/api/v2/ingest/exposures", `{}`+strings.Repeat(" ", firstRead), 400)
 }
 

@@ -190,3 +190,12 @@ func TestTheSettingsOfAnImportAreBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestLargeSettingsBringFewVersions(t *testing.T) {
+	a := startAPI(t)
+	body := `{"format":"praetor","formatVersion":1,"model":{"key":"a","name":"a","status":"draft","version":500,"modelType":"scorecard","learningConfig":{"filter":{"offerIds":[` +
+		numbered(50_000, `"%d"`) + `]}}},"versions":[` + numbered(500, `{"version":%d,"reason":"train","modelType":"scorecard"}`) + `]}`
+	if r := a.testServer.do(post, "/api/v1/algorithm-models/import", a.admin, body); r.status != 413 || !strings.Contains(string(r.body), "--versions") {
+		t.Errorf("got %d %.200s, want 413", r.status, r.body)
+	}
+}

@@ -162,6 +162,9 @@ func (rq *request) readHeaders(h *fasthttp.RequestHeader) error {
 		return err
 	}
 	rq.strict = strict
+	if rt := rq.route; rt.method != get && (rq.query.Has("dry_run") || rt.class != ClassScore && rq.query.Has("dryRun")) {
+		return decision.Invalid("dryRun", `nothing was done: only scores and rankings have a dry run in the URL, as dryRun=true; serve has "dry_run" in its body`)
+	}
 	if rq.route.resumes {
 		rq.lastEventID = string(h.PeekCanonical(headerLastEventID))
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
@@ -160,7 +161,8 @@ func (rt *route) takesTurns() bool {
 	return rt.method == get && rt.access != public && rt.access != operator && rt.class != ClassScore && !rt.waits
 }
 
-// The values of route.hasState and route.rebuilds. A change of the status takes no turn, so a model can always be paused.
+// The values of route.hasState and route.rebuilds. A change of the status takes no turn, so a model can always be paused,
+// unless its settings are large: the log reads them all at each change.
 func largeBody(rq *request) bool     { return len(rq.body) > firstRead }
 func includesState(rq *request) bool { return rq.query.Has("include") }
 func always(*request) bool           { return true }
@@ -169,7 +171,12 @@ func costlyCreate(rq *request) bool {
 	return largeBody(rq) || rq.server.engine.Registry.RecallsMuch(rq.tenant())
 }
 
+func largeSettings(rq *request) bool {
+	m, err := rq.server.engine.Registry.Model(rq.tenant(), rq.param())
+	return err == nil && catalogue.SettingsBytes(m)+len(m.Metrics) > keepBytes
+}
+
 func moreThanStatus(rq *request) bool {
 	var fields map[string]json.RawMessage
-	return largeBody(rq) || json.Unmarshal(rq.body, &fields) != nil || len(fields) != 1 || fields["status"] == nil
+	return largeBody(rq) || largeSettings(rq) || json.Unmarshal(rq.body, &fields) != nil || len(fields) != 1 || fields["status"] == nil
 }

@@ -193,7 +193,7 @@ func (rq *request) serveBody(named bool) error {
 				m.visitor = rq.str(1, maxName)
 			case rq.key == "context":
 				rq.contextFields()
-			case rq.key == "dry_run" && !named:
+			case (rq.key == "dry_run" || rq.key == "dryRun") && !named:
 				m.dryRun = rq.boolean()
 			case rq.key == "optimization_id" && named:
 				m.optimization = rq.str(1, maxName)

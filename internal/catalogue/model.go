@@ -35,6 +35,11 @@ type ModelRecord struct {
 	Pauses   []Pause // oldest first
 }
 
+// SettingsBytes returns the size of the settings that are JSON.
+func SettingsBytes(m *Model) int {
+	return len(m.Config) + len(m.Predictors) + len(m.LearningConfig) + len(m.OutcomeWeights) + len(m.InteractionFeatures) + len(m.EvolutionConfig)
+}
+
 // Bytes estimates the memory of a model without what it learned.
 func (r *ModelRecord) Bytes() int {
 	const (

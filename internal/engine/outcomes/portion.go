@@ -100,13 +100,16 @@ func (s *Outcomes) admit(tenant string, first *Input, bytes int64) error {
 	return err
 }
 
+// portionBytes ends a portion. An outcome can be a hundred times its JSON: each member of a set has the set's name.
+const portionBytes = 4 << 20
+
 // cut returns a portion of at most so many outcomes and weights. The first outcome is in it,
 // whatever it costs.
 func (s *Outcomes) cut(tenant string, outcomes []Input, checked []Result, most int, limit cost) (p portion) {
 	var meter admission.Meter
 	var family string
 	var one cost
-	for ; p.end < len(outcomes) && p.valid < most; p.end++ {
+	for size := 0; p.end < len(outcomes) && p.valid < most && size < portionBytes; p.end++ {
 		if checked[p.end].Err != nil {
 			continue
 		}
@@ -118,6 +121,7 @@ func (s *Outcomes) cut(tenant string, outcomes []Input, checked []Result, most i
 			break
 		}
 		p.valid++
+		size += o.Size()
 		p.cost = p.plus(one)
 	}
 	return p

@@ -176,11 +176,7 @@ func (s *Registry) checkSettings(m *catalogue.Model, maxBody int) error {
 	if s.StateMemory > 0 {
 		most = min(most, max(int(s.StateMemory/cost), maxBody))
 	}
-	size := 0
-	for _, setting := range [][]byte{m.Config, m.Predictors, m.LearningConfig, m.OutcomeWeights, m.InteractionFeatures, m.EvolutionConfig} {
-		size += len(setting)
-	}
-	if size > most {
+	if size := catalogue.SettingsBytes(m); size > most {
 		return decision.Errorf(decision.KindTooLarge, "config, predictors and the other settings of the model have %d bytes, and this node takes %d; "+
 			"make them smaller, or raise --max-body-bytes", size, most)
 	}
@@ -316,6 +312,10 @@ func (s *Registry) imported(x *Export, given catalogue.ModelFields) (c command.I
 	setIf(&m.Key, given.Key)
 	c.ID, c.Model = core.NewID("model"), catalogue.ImportedModel{
 		Fields: catalogue.FieldsOf(m), Version: m.Version, TrainingSamples: m.TrainingSamples, LastTrainedAt: m.LastTrainedAt,
+	}
+	if most := core.MaxCommandBytes / max(catalogue.SettingsBytes(m), 1); len(x.Versions) > most { // they are read with each
+		return c, decision.Errorf(decision.KindTooLarge, "a model with %d bytes of settings can bring at most %d versions; "+
+			"export fewer, with versions=N (praetor models export --versions N)", catalogue.SettingsBytes(m), most)
 	}
 	if m.Version > 1<<53 { // it must be able to rise
 		return c, decision.Invalid("version", "must be at most 2^53, got %d", m.Version)

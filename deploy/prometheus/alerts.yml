@@ -1,5 +1,5 @@
 # Alerts for praetor. docs/runbook.md says what to do at each of them.
-# They expect the nodes as the targets of a job named praetor.
+# They expect the nodes as the targets of a job named praetor. Several clusters need different values of the label namespace.
 groups:
   - name: praetor
     rules:
@@ -14,8 +14,8 @@ groups:
       # A pod without an address is no target, so its up is not 0 but missing.
       - alert: PraetorVoterMissing
         expr: |
-          max by (job) (praetor_members{role="voter"})
-            - count by (job) (up{job="praetor"} unless praetor_nonvoter == 1) > 0
+          max by (job, namespace) (praetor_members{role="voter"})
+            - count by (job, namespace) (up{job="praetor"} unless praetor_nonvoter == 1) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -23,7 +23,9 @@ groups:
           runbook: docs/runbook.md#praetorvotermissing
 
       - alert: PraetorAllNodesDown
-        expr: absent(up{job="praetor"} == 1)
+        expr: |
+          absent(up{job="praetor"} == 1) or on () (
+            count by (job, namespace) (count_over_time(up{job="praetor"}[1h])) unless on (job, namespace) up == 1)
         for: 1m
         labels: {severity: critical, job: praetor}
         annotations:
@@ -31,7 +33,7 @@ groups:
           runbook: docs/runbook.md#praetorallnodesdown
 
       - alert: PraetorNoLeader
-        expr: max by (job) (praetor_leader_known) == 0
+        expr: max by (job, namespace) (praetor_leader_known) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -39,7 +41,7 @@ groups:
           runbook: docs/runbook.md#praetornoleader
 
       - alert: PraetorNodeCutOff
-        expr: praetor_leader_known == 0 and on (job) max by (job) (praetor_leader_known) == 1
+        expr: praetor_leader_known == 0 and on (job, namespace) max by (job, namespace) (praetor_leader_known) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -74,7 +76,7 @@ groups:
           runbook: docs/runbook.md#praetortwoclusters
 
       - alert: PraetorLeaderChangesOften
-        expr: max by (job) (increase(praetor_leader_changes_total[15m])) > 4
+        expr: max by (job, namespace) (increase(praetor_leader_changes_total[15m])) > 4
         labels: {severity: warning}
         annotations:
           summary: "The leadership moved {{ $value | printf \"%.0f\" }} times in 15 minutes"
@@ -95,7 +97,7 @@ groups:
           runbook: docs/runbook.md#praetorhistorydamaged
 
       - alert: PraetorReplicasDiffer
-        expr: max by (job) (praetor_replica_no_majority) == 1
+        expr: max by (job, namespace) (praetor_replica_no_majority) == 1
         labels: {severity: critical}
         annotations:
           summary: "The nodes' states differ, and no state is that of most nodes"
@@ -139,7 +141,7 @@ groups:
           runbook: docs/runbook.md#praetorbackupfails
 
       - alert: PraetorBackupMissing
-        expr: max by (job) (praetor_backup_timestamp_seconds) == 0
+        expr: max by (job, namespace) (praetor_backup_timestamp_seconds) == 0
         for: 1h
         labels: {severity: warning}
         annotations:
@@ -191,7 +193,7 @@ groups:
           runbook: docs/runbook.md#praetorclockwrong
 
       - alert: PraetorLogAhead
-        expr: max by (job) (praetor_log_ahead_seconds) > 0
+        expr: max by (job, namespace) (praetor_log_ahead_seconds) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -214,7 +216,7 @@ groups:
           runbook: docs/runbook.md#praetorcertificateunusable
 
       - alert: PraetorModelFaulted
-        expr: max by (job) (praetor_models_faulted + praetor_optimizations_faulted) > 0
+        expr: max by (job, namespace) (praetor_models_faulted + praetor_optimizations_faulted) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | printf \"%.0f\" }} models or optimizations are out of service"
@@ -250,8 +252,8 @@ groups:
 
       - alert: PraetorDecisionsNotLearned
         expr: |
-          sum by (job) (rate(praetor_decisions_not_sampled_total[15m]))
-            > 0.01 * sum by (job) (rate(praetor_decisions_remembered_total[15m]) + rate(praetor_decisions_not_sampled_total[15m]))
+          sum by (job, namespace) (rate(praetor_decisions_not_sampled_total[15m]))
+            > 0.01 * sum by (job, namespace) (rate(praetor_decisions_remembered_total[15m]) + rate(praetor_decisions_not_sampled_total[15m]))
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -260,8 +262,8 @@ groups:
 
       - alert: PraetorOutcomesTooLate
         expr: |
-          sum by (job) (increase(praetor_decisions_lost_total[6h]))
-            > 0.01 * sum by (job) (increase(praetor_decisions_remembered_total[6h])) > 20
+          sum by (job, namespace) (increase(praetor_decisions_lost_total[6h]))
+            > 0.01 * sum by (job, namespace) (increase(praetor_decisions_remembered_total[6h])) > 20
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -277,14 +279,14 @@ groups:
           runbook: docs/runbook.md#praetordecisionlogloses
 
       - alert: PraetorTrainingFails
-        expr: sum by (job) (increase(praetor_automatic_trainings_failed_total[6h])) > 0
+        expr: sum by (job, namespace) (increase(praetor_automatic_trainings_failed_total[6h])) > 0
         labels: {severity: warning}
         annotations:
           summary: "A scheduled or automatic training failed in the last 6 hours; its model stays as it was"
           runbook: docs/runbook.md#praetortrainingfails
 
       - alert: PraetorEndpointFails
-        expr: sum by (job) (rate(praetor_endpoint_degraded_total[5m])) > 0.05 * sum by (job) (rate(praetor_endpoint_queries_total[5m]))
+        expr: sum by (job, namespace) (rate(praetor_endpoint_degraded_total[5m])) > 0.05 * sum by (job, namespace) (rate(praetor_endpoint_queries_total[5m]))
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -292,7 +294,7 @@ groups:
           runbook: docs/runbook.md#praetorendpointfails
 
       - alert: PraetorWebhooksFail
-        expr: max by (job) (praetor_webhooks_failing) > 0
+        expr: max by (job, namespace) (praetor_webhooks_failing) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -300,7 +302,7 @@ groups:
           runbook: docs/runbook.md#praetorwebhooksfail
 
       - alert: PraetorWebhookDisabled
-        expr: max by (job) (praetor_webhooks_given_up) > 0
+        expr: max by (job, namespace) (praetor_webhooks_given_up) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | printf \"%.0f\" }} webhooks were disabled after failures, and get no events"

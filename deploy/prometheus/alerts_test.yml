@@ -379,3 +379,22 @@ tests:
             exp_annotations:
               summary: n1 cannot take a snapshot or rewrite its log
               runbook: docs/runbook.md#praetorsnapshotsfail
+
+  - name: a healthy cluster in another namespace hides no outage
+    interval: 1m
+    input_series:
+      - series: 'up{job="praetor", namespace="staging", instance="s1"}'
+        values: '1x30'
+      - series: 'praetor_leader_known{job="praetor", namespace="staging", instance="s1"}'
+        values: '1x30'
+      - series: 'up{job="praetor", namespace="shop", instance="n1"}'
+        values: '1x10 stale'
+      - series: 'praetor_leader_known{job="praetor", namespace="shop", instance="n1"}'
+        values: '0x10 stale'
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing", alertname=~".*Leader|.*CutOff|.*Down"})
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="PraetorNoLeader", namespace="shop"}', value: 1}]
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing", alertname=~".*Leader|.*CutOff|.*Down"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="PraetorAllNodesDown", namespace="shop"}', value: 1}]

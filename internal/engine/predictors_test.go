@@ -9,6 +9,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/training"
 	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/machine"
 )
 
 func TestPredictors(t *testing.T) {
@@ -137,4 +138,20 @@ func TestATrainingWarnsOfLateSilence(t *testing.T) {
 	f("b", decision.LogisticRegression, "blend", "ignore", false)
 	f("c", decision.LogisticRegression, "off", "negative", false)
 	f("d", decision.OnlineLearner, "blend", "negative", true)
+}
+
+func TestAnInputThatNamesReturningCustomersPredictsNothing(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	all := make([]machine.OutcomeInput, 900)
+	for i := range all {
+		customer := fmt.Sprint("c", i%60)
+		all[i] = outcome([...]string{"click", "dismiss"}[i%2], customer, "o")
+		all[i].Attributes = decision.Row{{Name: "street", Kind: decision.Text, Text: customer}}
+	}
+	n.record(all...)
+	r, err := n.Training.Predictors(n.ctx, "t1", n.model("m", decision.LogisticRegression).ID, training.PredictorOptions{})
+	if err != nil || r.Predictors[0].AUC > 0.6 {
+		t.Errorf("got %+v, %v, want an AUC near 0.5", r.Predictors, err)
+	}
 }

@@ -216,3 +216,18 @@ func TestTheGuardIgnoresAChampionsInSampleFigures(t *testing.T) {
 		}
 	}
 }
+
+func TestATrainingWithoutTheInputsOfAnImportedStateWarns(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	n.record(mixed(600)...)
+	for id, want := range map[string]bool{
+		n.model("brought", decision.LogisticRegression, "modelState", `{"weights":{"elsewhere":1}}`).ID: true,
+		n.model("new", decision.LogisticRegression, "predictors", `["x"]`).ID:                           false,
+		n.model("bayes", decision.Bayesian, "predictors", `["x"]`).ID:                                   false,
+	} {
+		if n.train(id); strings.Contains(string(n.get(id).Metrics), "lack its inputs") != want {
+			t.Errorf("%s: got %s, want a warning: %t", n.get(id).Key, n.get(id).Metrics, want)
+		}
+	}
+}

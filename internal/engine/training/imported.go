@@ -73,11 +73,16 @@ func (s *Training) checkImported(ctx context.Context, imported learn.View, src *
 			varies = varies || res.Score != scored[0].Score
 		}
 		return nil
-	}); err != nil || !varies { // a model without a state has one score for all
+	}); err != nil {
 		return err
 	}
+	if v, ok := imported.(learn.InputView); !varies && (!ok || len(v.AppendInputs(nil)) == 0) { // a model without a state
+		return nil
+	}
 	why := "there are too few rows to measure the new state"
-	if c.several && float64(c.chosen) > mostChosen*float64(c.rows) {
+	if !varies {
+		why = "it gives all rows the same score, so the outcomes probably lack its inputs"
+	} else if c.several && float64(c.chosen) > mostChosen*float64(c.rows) {
 		why = fmt.Sprintf("%d of the %d rows have the offer that a model chose without exploring, so they do not show how customers answer the others", c.chosen, c.rows)
 	} else if heldOut {
 		auc := learn.AUC(scored)

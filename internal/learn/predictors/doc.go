@@ -35,7 +35,7 @@
 // rows that it was fitted to flatters: with 50 positives, ten bins of pure noise
 // reach about 0.6 and a category of twenty values more, so that the list would be
 // led by what is rarely there. So the training rows are halved by a hash of their
-// ids (Hash()/5 & 1), the bins ordered by their propensities in one half and measured in the
+// ids or customers (Example.Half), the bins ordered by their propensities in one half and measured in the
 // other, both ways:
 //
 //	auc = (c₁ + c₂)/(q₁ + q₂)

@@ -56,7 +56,7 @@ func (c *common) id(row []Cell) ([]byte, error) {
 		visitor = c.text
 	}
 	switch n := len(visitor); {
-	case n == 0:
+	case n == 0 || cell.noID():
 		return nil, wrong(c.columns[c.visitor], "must have a visitor's id, got %s", cell)
 	case n > maxVisitorRunes && utf8.RuneCount(visitor) > maxVisitorRunes:
 		return nil, wrong(c.columns[c.visitor], "must be at most %d characters, got %d", maxVisitorRunes, utf8.RuneCount(visitor))

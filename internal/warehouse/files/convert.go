@@ -56,7 +56,7 @@ func logical(t parquet.Type, l format.LogicalTypeValue) conversion {
 			return timeOf(1)
 		}
 	case *format.NullType: // pandas writes a column without any value so
-		return physical(t)
+		return func(parquet.Value, *warehouse.Cell, *[]byte) bool { return false }
 	case *format.UUIDType:
 		return uuid
 	case *format.DecimalType:

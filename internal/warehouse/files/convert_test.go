@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
-	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/praetor-engine/praetor/internal/warehouse"
 )
@@ -23,7 +22,7 @@ func TestWholeDecimalsHaveAllDigits(t *testing.T) {
 }
 
 func TestAColumnWithoutAnyValueIsRead(t *testing.T) {
-	if logical(parquet.Int32Type, &format.NullType{}) == nil {
+	if conversionOf(parquet.NullType) == nil {
 		t.Error("the type that pandas gives it is refused")
 	}
 }

@@ -280,3 +280,18 @@ func TestABodyThatIsCutOffIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestATenantHasOnlyItsShareOfTheBatchStreams(t *testing.T) {
+	a := startAPI(t)
+	path := "/api/v1/algorithm-models/" + a.create(`{"key":"m","name":"m","modelType":"bayesian"}`) + "/score-batch"
+	stream := func() int { return a.testServer.do(post, path, a.service, "{}\n", "Content-Type: "+mediaNDJSON).status }
+	for a.batches.admit("acme") == nil {
+	}
+	if got := stream(); got != 429 {
+		t.Errorf("beyond its share: got %d, want 429", got)
+	}
+	a.batches.release("acme")
+	for range 2 { // each gives its place back
+		waitFor(t, func() bool { return stream() == 200 })
+	}
+}

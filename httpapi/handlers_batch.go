@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -36,8 +37,12 @@ func (s *Server) scoreBatch(rq *request) error {
 		if err != nil {
 			return err
 		}
+		owner := strings.Clone(rq.owner())
+		if err := s.batches.admit(owner); err != nil {
+			return err
+		}
 		rq.contentType = mediaNDJSON
-		rq.replyStream = &batchStream{rq: rq, batch: batch, lines: bufio.NewReaderSize(&rq.stream, firstRead)}
+		rq.replyStream = &batchStream{rq: rq, owner: owner, batch: batch, lines: bufio.NewReaderSize(&rq.stream, firstRead)}
 		return nil
 	}
 	return s.scoreRows(rq, &batch, err)
@@ -173,12 +178,16 @@ func (rq *request) appendRowScore(dst []byte, batch *scoring.Batch, index int, a
 type batchStream struct {
 	rq    *request
 	batch scoring.Batch
+	owner string
 	lines *bufio.Reader
 	index int
 	seen  time.Time // when key and model were looked for
 	out   []byte    // what of the current result has not been read yet
 	ended bool
 }
+
+// maxBatchStreams is half of the connections that one address, such as a proxy, has by default.
+const maxBatchStreams = 512
 
 // flushBytes is how many bytes of results are gathered while further lines are
 // there already.
@@ -316,6 +325,7 @@ func (b *batchStream) Close() error {
 	}
 	rq := b.rq
 	b.rq = nil
+	rq.server.batches.release(b.owner)
 	if !rq.stream.done {
 		_ = rq.conn.Close()
 	}

@@ -43,10 +43,15 @@ const (
 	afterRecent = "recent" // the last page
 )
 
-// eventStreams counts the streams that are open.
 type eventStreams struct {
-	most      int
+	openStreams
 	heartbeat time.Duration
+}
+
+// openStreams counts the streams of a kind that are open.
+type openStreams struct {
+	of   string
+	most int
 
 	mu       sync.Mutex
 	open     int
@@ -54,25 +59,25 @@ type eventStreams struct {
 }
 
 func newEventStreams(most int) *eventStreams {
-	return &eventStreams{most: most, heartbeat: heartbeat, byTenant: make(map[string]int)}
+	return &eventStreams{openStreams{of: "events", most: most, byTenant: map[string]int{}}, heartbeat}
 }
 
 // admit counts a stream in.
-func (x *eventStreams) admit(tenant string) error {
+func (x *openStreams) admit(tenant string) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.open >= x.most {
-		return decision.Errorf(decision.KindUnavailable, "%d streams of events are open, the most this node has", x.open)
+		return decision.Errorf(decision.KindUnavailable, "%d streams of %s are open, the most this node has", x.open, x.of)
 	}
 	if share := max(x.most/tenantShare, 1); x.byTenant[tenant] >= share {
-		return decision.Errorf(decision.KindRateLimited, "%d streams of events are open, the most a tenant may have on a node", share)
+		return decision.Errorf(decision.KindRateLimited, "%d streams of %s are open, the most a tenant may have on a node", share, x.of)
 	}
 	x.open++
 	x.byTenant[tenant]++
 	return nil
 }
 
-func (x *eventStreams) release(tenant string) {
+func (x *openStreams) release(tenant string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.open--

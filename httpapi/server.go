@@ -77,6 +77,7 @@ type Server struct {
 	drained   chan struct{} // closed by endStreams
 	ending    sync.Once
 	streams   *eventStreams
+	batches   *openStreams
 	recheck   time.Duration  // between two looks whether a stream of rows may go on
 	strangers zerolog.Logger // a few lines a minute, however many requests cause them
 
@@ -169,6 +170,7 @@ func newServer(cfg Config, g gate, log zerolog.Logger, reg *prometheus.Registry)
 		serialTurns: newSerialTurns(), ingestTurns: newIngestTurns(),
 		limiters: make(map[Class]*limiter), drained: make(chan struct{}),
 		streams: newEventStreams(cfg.MaxEventStreams), recheck: time.Second,
+		batches:   &openStreams{of: "scores", most: maxBatchStreams, byTenant: map[string]int{}},
 		strangers: log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),
 	}
 	for class, l := range cfg.RateLimits {

@@ -113,7 +113,7 @@ func (t *Tracker) Events() int { return t.events }
 
 // Counts returns about how many counts its table has.
 func (t *Tracker) Counts() int {
-	n := len(t.table.cells) + len(t.table.young) + len(t.table.visits.classes) + len(t.table.visits.timed)
+	n := len(t.table.cells) + len(t.table.young) + len(t.table.visits.classes) + len(t.table.visits.timed) + 3*len(t.table.strata.overlaps)
 	if t.table.days != nil {
 		n += len(t.table.days.counts)
 	}

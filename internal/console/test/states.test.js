@@ -816,7 +816,7 @@ state("the warning of a training stays on the model's page, and a failed one nam
 
 state("the dialog of a promotion leaves out the days before the challenger began", async ({ page, api, says, click }) => {
   const { ids } = await experiment(api, { Old: 10, New: 20, Same: 10 }, 300);
-  await api("POST", "v1/respond/bulk", { outcomes: await times(500, (i) => ({ customerId: `early${i}`, offerId: "card", modelId: ids[0], outcome: "accept", timestamp: ago(10) })) });
+  await api("POST", "v1/respond/bulk", { outcomes: await times(500, (i) => ({ customerId: `early${i}`, offerId: "card", modelId: ids[0], outcome: "accept", timestamp: new Date(Date.now() - 10 * 86400e3).toISOString() })) });
   await says(`models/${ids[1]}`);
   await click("Make champion");
   await says("", /Last \d days?\s[^]*Old\s+\d/);

@@ -136,7 +136,7 @@ const has = (offer: Offer, input: string): boolean => Object.entries(offer.attri
 function Reasons({ of, lacks }: { of: any; lacks: (input: string) => boolean }) {
   const named = (input: string): string => (input === "offer.id" ? "the offer itself" : field(input) + (lacks(input) ? " is not known" : ""));
   const reasons = (of.reasons ?? []).filter((r: any) => Math.abs(r.contribution) > 0.01).slice(0, 3);
-  if (!reasons.length) return <span class="quiet">{of.reasons ? "nothing sets it apart" : "this model gives no reasons"}</span>;
+  if (!reasons.length) return <span class="quiet">{of.reasons ? "nothing sets it apart from the offers listed here; other offers may be missing" : "this model gives no reasons"}</span>;
   return <span class="reasons">{reasons.map((r: any) => (
     <span class={r.contribution > 0 ? "more" : "less"}>{r.rule ?? r.field.split(" × ").map(named).join(" × ")}<i style={{ width: `${Math.min(Math.abs(r.contribution) * 30, 48) + 2}px` }} /><span class="sr">{r.contribution > 0 ? "speaks for it" : "speaks against it"}</span></span>
   ))}</span>;

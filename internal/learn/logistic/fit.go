@@ -209,6 +209,12 @@ func (m *model) refresh(j int) {
 	m.w[j] = -z / ((1+math.Sqrt(m.n[j]))/m.cfg.learningRate + m.t*m.cfg.l2)
 }
 
+// move adds to weight j, which has the penalty l2 and no other, so that later steps go on from there.
+func (m *model) move(j int, by, l2 float64) {
+	m.w[j] += by
+	m.z[j] -= by * ((1+math.Sqrt(m.n[j]))/m.cfg.learningRate + m.t*l2)
+}
+
 func (m *model) updateBias() {
 	j := len(m.w) - 1
 	m.accumulate(j)

@@ -58,6 +58,15 @@ func (m *model) misfits(d *design, rows int) (worst []uint32, limit float64) {
 	return worst[:min(len(worst), maxMisfits)], limit
 }
 
+// hasMisfits reports whether correct has something to do.
+func (m *model) hasMisfits(d *design) bool {
+	if !d.hasCrosses() || m.cfg.l1+m.cfg.l2 > 0 {
+		return false
+	}
+	worst, _ := m.misfits(d, d.rows)
+	return len(worst) > 0
+}
+
 // correct moves each misfit by a step of Newton's method, of at most 1 in log-odds. One after the other,
 // as several may have the same cause. The model must have no penalties.
 func (m *model) correct(ctx context.Context, d *design, rows int) error {
@@ -73,9 +82,7 @@ func (m *model) correct(ctx context.Context, d *design, rows int) error {
 			}
 		}
 		if j := m.crossed + int(h); r.surprise() > limit {
-			step := min(max(r.sum/r.curvature, -1), 1) / encode.CrossScale
-			m.z[j] -= step * (1 + math.Sqrt(m.n[j])) / m.cfg.learningRate
-			m.refresh(j)
+			m.move(j, min(max(r.sum/r.curvature, -1), 1)/encode.CrossScale, 0)
 		}
 	}
 	return nil

@@ -1,7 +1,6 @@
 package logistic
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"math/rand/v2"
@@ -141,7 +140,7 @@ func (t *training) rescan(ctx context.Context, p *profile, places layout, src le
 	return filled, err
 }
 
-// fit fits and measures. If that leaves misfits, it fits again and corrects them. The held-out rows
+// fit fits and measures. If that leaves misfits or misses numbers, it fits again with corrections. The held-out rows
 // can refuse the second fit: a few customers with many rows also make misfits.
 func (t *training) fit(ctx context.Context) (learn.Metrics, error) {
 	p := learn.Passes[*model]{
@@ -155,14 +154,24 @@ func (t *training) fit(ctx context.Context) (learn.Metrics, error) {
 	m, metrics, err := p.Fit(ctx, t.opts)
 	t.m = m
 	heldOut := t.d.rows - t.d.fitting
-	if err != nil || heldOut == 0 || !t.d.hasCrosses() || t.cfg.l1+t.cfg.l2 > 0 {
+	if err != nil || heldOut == 0 {
 		return metrics, err
 	}
-	if worst, _ := m.misfits(t.d, t.d.rows); len(worst) == 0 {
-		return metrics, nil
+	crosses, numbers := m.hasMisfits(t.d), m.missesNumbers(ctx, t.d)
+	if !crosses && !numbers {
+		return metrics, ctx.Err()
 	}
 	p.Epoch = func(ctx context.Context, m *model, rows int) error {
-		return cmp.Or(m.epoch(ctx, t.d, rows, t.rng), m.correct(ctx, t.d, rows))
+		if err := m.epoch(ctx, t.d, rows, t.rng); err != nil {
+			return err
+		}
+		if numbers {
+			m.correctNumbers(ctx, t.d, rows)
+		}
+		if crosses {
+			return m.correct(ctx, t.d, rows)
+		}
+		return ctx.Err()
 	}
 	m, corrected, err := p.Fit(ctx, &learn.TrainOptions{})
 	if err == nil && (corrected.LogLoss-metrics.LogLoss)*float64(heldOut) < chanceLoss {

@@ -113,6 +113,9 @@ func (s *Outcomes) reportLosses(ctx context.Context) {
 		}
 		return s.reportLoss(ctx, s.NodeID, "", through, started)
 	})
+	for _, l := range machine.Part[*loss.List](&s.Machine.Directory).Corrections(decision.NodeNumber(s.NodeID), decision.Time(s.Node.Now())) {
+		s.reportLoss(ctx, s.NodeID, l.TenantID, l.Through, l.Started)
+	}
 	if s.start.members.Load() {
 		return
 	}

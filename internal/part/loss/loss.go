@@ -111,15 +111,56 @@ func Follows(all []Loss, at, window decision.Time) bool {
 	})
 }
 
-// AsOf corrects the losses that a clock has dated which was ahead of now. They would have all decisions
-// until that date. It changes the slice.
+// AsOf corrects the losses that a wrong clock has dated. By one that was ahead, they would have all decisions
+// until its date, and by one that was behind, none. It changes the slice.
 func AsOf(all []Loss, now decision.Time) []Loss {
+	all = withoutReplaced(all)
 	for i := range all {
-		if l := &all[i]; max(l.Started, l.Reported) > now+maxSkew {
+		l := &all[i]
+		if max(l.Started, l.Reported) > now+maxSkew {
 			l.Started, l.Reported = min(l.Started, l.Through+Lag), 0
+		}
+		if l.Outage == 0 && l.Started < l.Through {
+			l.Started = l.Through + Lag
 		}
 	}
 	return all
+}
+
+// Corrections returns reports that replace a node's losses with a start in the future. AsOf alone would
+// take that start as true once it has passed.
+func (s *List) Corrections(node uint32, now decision.Time) []Loss {
+	sound := func(l Loss) bool {
+		return l.Node != node || l.Outage != 0 || now < l.Through+Lag || l.Started <= now+maxSkew
+	}
+	all := s.published.Load()
+	if all == nil || !slices.ContainsFunc(*all, func(l Loss) bool { return !sound(l) }) {
+		return nil
+	}
+	wrong := slices.DeleteFunc(withoutReplaced(slices.Clone(*all)), sound)
+	for i := range wrong {
+		wrong[i].Started = now
+	}
+	return wrong
+}
+
+// withoutReplaced removes the losses that were reported again with a far earlier start.
+func withoutReplaced(all []Loss) []Loss {
+	type crash struct {
+		node     uint32
+		through  decision.Time
+		tenantID string
+	}
+	latest := map[crash]decision.Time{}
+	for _, l := range all {
+		if l.Outage == 0 && l.Started >= l.Through {
+			latest[crash{l.Node, l.Through, l.TenantID}] = l.Started
+		}
+	}
+	return slices.DeleteFunc(all, func(l Loss) bool {
+		started, ok := latest[crash{l.Node, l.Through, l.TenantID}]
+		return ok && l.Outage == 0 && l.Started > started+maxSkew
+	})
 }
 
 // maxSkew is how far clocks that agree may be apart, in milliseconds.

@@ -141,3 +141,35 @@ func TestMovesPushOutNoLossOfTheCluster(t *testing.T) {
 		}
 	}
 }
+
+func madeAt(second uint32) *decision.Outcome {
+	return &decision.Outcome{DecisionID: string(decision.DecisionID{Node: 1, Seconds: second}.Append(nil))}
+}
+
+func TestALossOfAClockThatWasBehindHasItsDecisions(t *testing.T) {
+	all := AsOf([]Loss{{Node: 1, Through: 1000_000, Started: 700_000}}, 2000_000)
+	for second, want := range map[uint32]bool{900: false, 990: true, 1001: true, 1010: false} {
+		if got := Has(all, madeAt(second), 60_000); got != want {
+			t.Errorf("second %d: got %v", second, got)
+		}
+	}
+}
+
+func TestAWrongStartStaysCorrectedWhenItHasPassed(t *testing.T) {
+	s := New()
+	s.add(Loss{Node: 1, Through: 1000_000, Started: 5000_000}, LevelMembers)
+	s.Publish()
+	if len(s.Corrections(2, 1100_000))+len(s.Corrections(1, 900_000))+len(s.Corrections(1, 5000_000)) > 0 {
+		t.Error("corrected by another node, by a clock from before the crash, or without a reason")
+	}
+	for _, l := range s.Corrections(1, 1100_000) {
+		s.add(l, LevelMembers)
+	}
+	s.Publish()
+	if again := s.Corrections(1, 1101_000); len(again) > 0 {
+		t.Errorf("corrected again: %v", again)
+	}
+	if all := AsOf(s.Of(""), 6000_000); !Has(all, madeAt(990), 60_000) || Has(all, madeAt(3000), 60_000) {
+		t.Errorf("got %+v", all)
+	}
+}

@@ -710,6 +710,20 @@ state("a customer is looked up, and nothing is recorded", async ({ page, api, sa
   assert.deepEqual(writes, []);
 });
 
+state("Why finds the other offers behind a large mailing", async ({ page, api, says, click }) => {
+  await bandit(api);
+  // The engine answers so when the rows that it scanned had no match.
+  await page.route("**/v1/interaction-history?*offerId=*", (r) => {
+    const [url, cursor] = r.request().url().split("&cursor=");
+    return cursor ? r.continue({ url }) : r.fulfill({ json: { data: [], pagination: { hasMore: true, cursor: "more" } } });
+  });
+  await says("customers/nobody");
+  await page.getByLabel("Customer id").fill(hostile);
+  await click("Look up");
+  await click("Why gold?");
+  await says("", /gold \(this one\)/, /basic\s+fee \d+/);
+});
+
 state("a reason says that its input is not known", async ({ page, api, says, click }) => {
   const { id } = await api("POST", "v1/algorithm-models", { key: "cards", name: "Cards", modelType: "contextual_bandit" });
   // Only those without an income like the starter card.

@@ -32,14 +32,19 @@ export function useRecalled(model: any, models: any[], first?: any): Resource<Re
   return { ...state, again };
 }
 
+/** The newest interactions that match. After a large mailing of another offer, the first pages have none. */
+async function history(query: string, cursor = "", pages = 20): Promise<any[]> {
+  const { data, pagination } = await call("GET", "v1/interaction-history?" + query + cursor);
+  return data.length || !pagination.hasMore || pages === 1 ? data : history(query, "&cursor=" + encodeURIComponent(pagination.cursor), pages - 1);
+}
+
 async function recall(family: Set<string>, first?: any): Promise<Recalled> {
-  const history = async (query: string): Promise<any[]> => (await call("GET", "v1/interaction-history?" + query)).data;
   const ours = (row: any) => !row.modelId || family.has(row.modelId);
   const prefer = <T,>(all: T[], good: (x: T) => unknown, least = 1) => (all.filter(good).length >= least ? all.filter(good) : all);
   const [recent, report] = await Promise.all([history("limit=100"), call("GET", commonOffers)]);
   const ids = [...new Set<string>([first, ...recent.filter(ours), ...report.data].map((x) => x?.offerId).filter(Boolean))].slice(0, mostOffers);
   const found = await Promise.all(ids.map(async (id) => ({ id, rows: id === first?.offerId ? [first] : prefer(await history(`limit=20&offerId=${encodeURIComponent(id)}`), ours) })));
-  const offers = prefer(found, (f) => f.rows.some(ours), first ? 1 : 2).map(({ id, rows }): Offer => {
+  const offers = prefer(found, (f) => !f.rows.length || f.rows.some(ours), first ? 1 : 2).map(({ id, rows }): Offer => {
     const row = prefer(rows, (r) => Object.keys(r.offerAttributes ?? {}).length)[0];
     return { id, name: report.data.find((o: any) => o.offerId === id)?.name, categoryId: row?.categoryId, attributes: row?.offerAttributes };
   });

@@ -127,6 +127,8 @@ func TestDottedNamesAreBounded(t *testing.T) {
 		"empty":      {strings.Repeat("x", 240), numbered(20_000, `"%d":{}`), 1, ""},
 		"one row":    {strings.Repeat("x", 240), numbered(500, `"%d":1`), 1, ""},
 		"many rows":  {strings.Repeat("x", 240), numbered(500, `"%d":1`), 50, "8 times as long as the body"},
+		"long sets":  {strings.Repeat("x", 240), `"s":[` + numbered(499, `"%d"`) + "]", 50, "so long a name"},
+		"usual sets": {strings.Repeat("x", 64), `"s":[` + numbered(499, `"%d"`) + "]", 50, ""},
 		"usual rows": {"customer_preferences", numbered(500, `"%d":1`), 50, ""},
 	} {
 		var d decoder

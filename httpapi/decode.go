@@ -32,6 +32,7 @@ type decoder struct {
 	rows     decision.Row
 	order    decision.Order
 	names    []byte // memory of dotted names
+	repeats  int    // bytes of the long names of sets, once for each member
 	maxNames int    // its bound
 }
 
@@ -47,7 +48,7 @@ type frame struct {
 func (d *decoder) begin(body []byte, strict bool) error {
 	d.problems, d.failed, d.strict = decision.Problems{}, false, strict
 	d.frames, d.keys, d.rows, d.names = d.frames[:0], d.keys[:0], d.rows[:0], d.names[:0]
-	d.maxNames = freeNames + namesFactor*len(body)
+	d.maxNames, d.repeats = freeNames+namesFactor*len(body), 0
 	if jsontext.Blank(body) {
 		body = emptyObject
 	}

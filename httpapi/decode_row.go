@@ -17,10 +17,11 @@ const (
 )
 
 // Each field of a nested object repeats the object's name. All dotted names of a body may take
-// freeNames bytes, and namesFactor times its size.
+// freeNames bytes, and namesFactor times its size. So may the names of sets, which each member repeats, beyond freeSetName bytes.
 const (
 	freeNames   = 128 << 10
 	namesFactor = 8
+	freeSetName = 40
 )
 
 // row reads an object of attributes as a feature row: numbers, texts and
@@ -149,7 +150,11 @@ func (d *decoder) rowSet(name string, start int) {
 		case len(d.rows)-start >= maxRowFields:
 			d.wrongf("attributes must have at most %d fields and members", maxRowFields)
 			d.Skip()
+		case d.repeats > d.maxNames:
+			d.wrongf("too many members for a set with so long a name; use a name of at most %d bytes", freeSetName)
+			d.Skip()
 		default:
+			d.repeats += max(len(name)-freeSetName, 0)
 			d.field(name, decision.Member).Text = d.str(0, maxRowText)
 		}
 	}

@@ -42,13 +42,13 @@ type OptimizationInitial struct {
 
 // RecordEvents brings exposures and rewards of one optimization as of a time.
 type RecordEvents struct {
-	Index    uint64
-	At       int64 // Unix milliseconds
-	Periods  attribution.Periods
-	Overlaps bool // the log has command.LevelOverlaps
-	Trims    bool // the log has command.LevelTrim
-	Events   []optimization.Event
-	Pending  *Pending
+	Index   uint64
+	At      int64 // Unix milliseconds
+	Periods attribution.Periods
+	Storing attribution.Storing
+	Trims   bool // the log has command.LevelTrim
+	Events  []optimization.Event
+	Pending *Pending
 }
 
 // MarkObservations moves an optimization's time on and answers with what was
@@ -86,6 +86,7 @@ type ForgetTrained struct {
 // counted stays.
 type ForgetVisitors struct {
 	Index   uint64
+	Storing attribution.Storing
 	Visitor string
 	All     bool
 	Pending *Pending
@@ -234,7 +235,8 @@ func (a *optimizationActor) Receive(ctx actor.Context) {
 
 func (a *optimizationActor) record(msg *RecordEvents) {
 	a.learned.CountDays(msg.At)
-	a.learned.SetPeriods(msg.Periods, msg.Overlaps, msg.At)
+	a.learned.SetPeriods(msg.Periods, msg.At)
+	a.learned.SetStoring(msg.Storing)
 	a.learned.TrimVisitors(msg.Trims)
 	for i := range msg.Events {
 		e := &msg.Events[i]
@@ -246,6 +248,7 @@ func (a *optimizationActor) record(msg *RecordEvents) {
 }
 
 func (a *optimizationActor) forgetVisitors(msg *ForgetVisitors) {
+	a.learned.SetStoring(msg.Storing)
 	if msg.All {
 		a.learned.ForgetVisitors()
 	} else {

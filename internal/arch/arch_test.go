@@ -32,7 +32,7 @@ var may = map[string][]string{
 	"internal/learn":        {"internal/decision", "internal/wire"},
 	"internal/learn/":       {"internal/decision", "internal/intern", "internal/jsontext", "internal/wire", "internal/learn", "internal/learn/"},
 	"internal/catalogue":    {"internal/guard", "internal/audit", "internal/decision", "internal/experiment", "internal/stored", "internal/wire"},
-	"internal/command":      {"internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/offers", "internal/optimization", "internal/stored", "internal/wire"},
+	"internal/command":      {"internal/attribution", "internal/catalogue", "internal/decision", "internal/experiment", "internal/monitor", "internal/offers", "internal/optimization", "internal/stored", "internal/wire"},
 	"internal/history":      {"internal/command", "internal/decision", "internal/summaries", "internal/wire"},
 	"internal/summaries":    {"internal/decision", "internal/wire"},
 	// The decisions of this node that wait for their outcomes.

@@ -215,11 +215,7 @@ func (j *Journey) Forget(t *Table, before int64) {
 	gains, _ := slices.BinarySearchFunc(j.gains, before, func(r Reward, at int64) int { return compareTime(r.At, at) })
 	j.gains = slices.Delete(j.gains, 0, gains)
 	touches, _ := slices.BinarySearchFunc(j.touches, before-t.rules.Window, func(x touch, at int64) int { return compareTime(x.At, at) })
-	stored := j.touches[:touches]
-	if t.firstPeriodOnly {
-		stored = t.strata.periods.throughFirst(stored)
-	}
-	t.strata.add(&t.rules, stored)
+	t.strata.store(&t.rules, j.touches[:touches], t.storing)
 	j.touches = slices.Delete(j.touches, 0, touches)
 }
 

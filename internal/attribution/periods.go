@@ -12,6 +12,9 @@ import (
 // MaxPeriods is how many periods are stored; beyond it the oldest goes.
 const MaxPeriods = 100
 
+// maxShares is under how many shares of the holdout a visitor counts. Each pair of them costs time and memory.
+const maxShares = 8
+
 // Period is a time with one share of held-out visitors. It lasts until the next one.
 type Period struct {
 	From    int64   `json:"from"` // Unix milliseconds
@@ -61,8 +64,8 @@ type strata struct {
 }
 
 // add counts a visitor once for each share of the holdout under which it came, in the first period
-// with that share. Under another share it may be on the other side.
-func (s *strata) add(rules *Rules, touches []touch) {
+// with that share. Under another share it may be on the other side. Only the first shares count.
+func (s *strata) add(rules *Rules, touches []touch, shares int) {
 	type stay struct {
 		period int
 		totals [2]total
@@ -75,7 +78,9 @@ func (s *strata) add(rules *Rules, touches []touch) {
 			continue
 		}
 		at := slices.IndexFunc(stays, func(y stay) bool { return s.periods[y.period].Percent == s.periods[p].Percent })
-		if at < 0 {
+		if at < 0 && len(stays) == shares {
+			continue
+		} else if at < 0 {
 			at, stays = len(stays), append(stays, stay{period: p})
 		}
 		stays[at].totals[side(x.Holdout)].add(x)
@@ -103,9 +108,35 @@ func (p Periods) throughFirst(touches []touch) []touch {
 	return touches
 }
 
-// StoreFirstPeriodOnly says whether Forget stores only a visitor's first period with a holdout, as
-// builds below level 9 do. The setting itself is not stored.
-func (t *Tracker) StoreFirstPeriodOnly(only bool) { t.table.firstPeriodOnly = only }
+// Storing says which periods of a visitor still count when its exposures are forgotten.
+type Storing uint8
+
+// The rule depends on the level of the log.
+const (
+	FirstShares Storing = iota // those of its first maxShares shares
+	AllPeriods                 // below level 23
+	FirstPeriod                // below level 9: the first one with a holdout
+)
+
+// SetStoring sets the rule. It is not in the binary form, so it must be set before each change.
+func (t *Tracker) SetStoring(s Storing) { t.table.storing = s }
+
+// store is add for touches that are forgotten.
+func (s *strata) store(rules *Rules, touches []touch, how Storing) {
+	switch how {
+	case FirstShares:
+		s.add(rules, touches, maxShares)
+	case AllPeriods:
+		s.add(rules, touches, MaxPeriods)
+	case FirstPeriod:
+		s.add(rules, s.periods.throughFirst(touches), 1)
+	}
+}
+
+// mostOverlaps bounds the overlaps after so many more events are forgotten.
+func (s *strata) mostOverlaps(events int) int {
+	return min(len(s.overlaps)+(maxShares-1)*events, 2*len(s.periods)*(len(s.periods)-1))
+}
 
 func (s *strata) append(b []byte) []byte {
 	b = wire.AppendUvarint(b, uint64(len(s.periods)))

@@ -134,3 +134,25 @@ func TestNoLiftWhereTheHoldoutWasNotFollowed(t *testing.T) {
 		}
 	}
 }
+
+func TestAVisitorOfAllPeriodsMakesFewOverlaps(t *testing.T) {
+	for storing, shares := range map[Storing]int{FirstShares: maxShares, AllPeriods: MaxPeriods} {
+		tr, periods := NewTracker(Rules{Window: dayMillis}), Periods{}
+		for i := range MaxPeriods {
+			periods = append(periods, Period{int64(i), 10 + float64(i)/10})
+		}
+		tr.SetPeriods(periods, MaxPeriods)
+		tr.SetStoring(storing)
+		for i := range 2 * MaxPeriods {
+			tr.Expose("v", Exposure{At: int64(i / 2), Holdout: i%2 == 0}, MaxPeriods)
+		}
+		before := tr.Counts()
+		tr.ForgetVisitors()
+		if got, want := len(tr.table.strata.overlaps), 2*shares*(shares-1); got != want {
+			t.Errorf("rule %d: %d overlaps, want %d", storing, got, want)
+		}
+		if storing == FirstShares && tr.Counts() > before {
+			t.Errorf("forgetting raised the counts from %d to %d", before, tr.Counts())
+		}
+	}
+}

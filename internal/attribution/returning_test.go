@@ -169,7 +169,9 @@ func TestForgottenVisitorsStayInAllTheirPeriods(t *testing.T) {
 		rules, periods := Rules{Window: 10}, Periods{{0, 50}, {100, 0}, {200, 50}, {300, 25}}
 		tr, rng := NewTracker(rules), rand.New(rand.NewPCG(9, 3))
 		tr.SetPeriods(periods, 0)
-		tr.StoreFirstPeriodOnly(old)
+		if old {
+			tr.SetStoring(FirstPeriod)
+		}
 		want := tr.Table(0).Lift(0)
 		for k, p := range periods {
 			for i := range 400 {

@@ -64,7 +64,7 @@ type Table struct {
 	strata   strata
 	days     *days // of a tracker's table; nil: they are not counted
 
-	firstPeriodOnly bool // see Tracker.StoreFirstPeriodOnly
+	storing Storing
 
 	// Of a table as of a time:
 	now     int64
@@ -161,7 +161,7 @@ func (t *Table) survey(j *Journey) {
 	t.addDelays(j)
 	t.addConverter(j)
 	t.leads.add(&t.rules, j)
-	t.strata.add(&t.rules, j.touches)
+	t.strata.add(&t.rules, j.touches, maxShares)
 	if t.rules.Numeric {
 		t.addSales(j)
 	}

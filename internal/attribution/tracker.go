@@ -111,9 +111,9 @@ func (t *Tracker) Survey(now int64) (finish func() *Table) {
 // Events returns how many exposures and rewards are remembered.
 func (t *Tracker) Events() int { return t.events }
 
-// Counts returns about how many counts its table has.
+// Counts returns about how many counts its table has, with those that forgetting would add.
 func (t *Tracker) Counts() int {
-	n := len(t.table.cells) + len(t.table.young) + len(t.table.visits.classes) + len(t.table.visits.timed) + 3*len(t.table.strata.overlaps)
+	n := len(t.table.cells) + len(t.table.young) + len(t.table.visits.classes) + len(t.table.visits.timed) + 3*t.table.strata.mostOverlaps(t.events)
 	if t.table.days != nil {
 		n += len(t.table.days.counts)
 	}
@@ -150,7 +150,6 @@ func (t *Tracker) Forget(before int64) {
 func (t *Tracker) ForgetVisitor(visitor string) {
 	if j := t.visitors[visitor]; j != nil {
 		t.events -= j.events()
-		t.table.firstPeriodOnly = false // it is not stored, so a node that restarted has false
 		t.journey(visitor).Forget(t.table, math.MaxInt64)
 		delete(t.visitors, visitor)
 	}

@@ -1,6 +1,9 @@
 package command
 
-import "github.com/praetor-engine/praetor/internal/optimization"
+import (
+	"github.com/praetor-engine/praetor/internal/attribution"
+	"github.com/praetor-engine/praetor/internal/optimization"
+)
 
 // CreateOptimization makes an optimization with its model.
 type CreateOptimization struct {
@@ -14,6 +17,25 @@ const LevelPeriods = 8
 
 // LevelOverlaps is the level from which an optimization stores all periods of a forgotten visitor.
 const LevelOverlaps = 9
+
+// LevelFewShares is the level from which it stores those of the visitor's first shares of the holdout only.
+const LevelFewShares = 23
+
+// Storing returns what is stored at a level of exposures that are forgotten for their age.
+func Storing(level uint8) attribution.Storing {
+	if level < LevelOverlaps {
+		return attribution.FirstPeriod
+	}
+	return StoringOfErased(level)
+}
+
+// StoringOfErased is Storing for a visitor who is forgotten on request.
+func StoringOfErased(level uint8) attribution.Storing {
+	if level < LevelFewShares {
+		return attribution.AllPeriods
+	}
+	return attribution.FirstShares
+}
 
 // LevelEraseVisitor is the level from which the erasure of a customer removes the visitor with its id.
 const LevelEraseVisitor = 11

@@ -28,7 +28,7 @@ func applyEraseCustomer(m *Machine, ctx *entryContext, tenant string, c command.
 	ctx.batch.Erase(t.Ordinal, c.CustomerID)
 	if m.Catalogue.Settings().Level >= command.LevelEraseVisitor {
 		for _, o := range m.Optimizations.Optimizations(tenant) {
-			m.serving[o.Sequence].Actor.Send(&actors.ForgetVisitors{Index: ctx.index, Visitor: c.CustomerID, Pending: ctx.pending})
+			m.serving[o.Sequence].Actor.Send(&actors.ForgetVisitors{Index: ctx.index, Storing: command.StoringOfErased(m.Catalogue.Settings().Level), Visitor: c.CustomerID, Pending: ctx.pending})
 		}
 	}
 	m.eraseLocal(c.CustomerID, m.noteErasure(ctx, erasure.Customer, tenant, c.CustomerID))

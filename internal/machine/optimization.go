@@ -119,7 +119,7 @@ func applyUpdateOptimization(m *Machine, ctx *entryContext, tenant string, c com
 func applyForgetVisitors(m *Machine, ctx *entryContext, tenant string, c command.ForgetVisitors) (Nothing, error) {
 	o, err := m.Optimizations.Optimization(tenant, c.ID)
 	if err == nil {
-		m.serving[o.Sequence].Actor.Send(&actors.ForgetVisitors{Index: ctx.index, All: true, Pending: ctx.pending})
+		m.serving[o.Sequence].Actor.Send(&actors.ForgetVisitors{Index: ctx.index, Storing: command.StoringOfErased(m.Catalogue.Settings().Level), All: true, Pending: ctx.pending})
 	}
 	return Nothing{}, err
 }
@@ -225,7 +225,7 @@ func applyRecordEvents(m *Machine, ctx *entryContext, h *command.Header, payload
 	for _, rt := range touched {
 		rt.Actor.Send(&actors.RecordEvents{
 			Index: ctx.index, At: int64(ctx.at), Periods: rt.Record().Periods, Events: rt.batch, Pending: ctx.pending,
-			Overlaps: level >= command.LevelOverlaps, Trims: level >= command.LevelTrim,
+			Storing: command.Storing(level), Trims: level >= command.LevelTrim,
 		})
 		rt.batch = nil
 	}

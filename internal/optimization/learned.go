@@ -121,11 +121,10 @@ func (l *Learned) TrimVisitors(trims bool) { l.trims = trims }
 func (l *Learned) CountDays(now int64) { l.tracker.CountDays(now) }
 
 // SetPeriods has visitors counted by the periods of the optimization.
-// Without overlaps, only the first period of a forgotten visitor is stored.
-func (l *Learned) SetPeriods(p attribution.Periods, overlaps bool, now int64) {
-	l.tracker.SetPeriods(p, now)
-	l.tracker.StoreFirstPeriodOnly(!overlaps)
-}
+func (l *Learned) SetPeriods(p attribution.Periods, now int64) { l.tracker.SetPeriods(p, now) }
+
+// SetStoring says which periods of a forgotten visitor are stored. The setting itself is not stored.
+func (l *Learned) SetStoring(s attribution.Storing) { l.tracker.SetStoring(s) }
 
 // bind lets a visitor keep a variant, unless it keeps another one.
 func (l *Learned) bind(e *Event, now int64) {

@@ -226,7 +226,9 @@ func (d *decoder) leave() {
 
 // unknown consumes a field that the request's shape does not have.
 func (d *decoder) unknown() {
-	if d.strict {
+	if len(d.frames) == 1 && (d.key == "dryRun" || d.key == "dry_run") && d.Kind() == 't' {
+		d.wrongf("nothing was done: this body has no dry run; scores and rankings have one in the URL, as dryRun=true")
+	} else if d.strict {
 		d.wrongf("is not a known field")
 	}
 	d.Skip()

@@ -299,16 +299,18 @@ func TestWhatAWriteAddsCountsAsItsBody(t *testing.T) {
 
 func TestADryRunIsNeverIgnoredByAWrite(t *testing.T) {
 	a := startAPI(t)
+	a.must(400, post, "/api/v1/respond", a.service, `{"customerId":"c","outcome":"accept","dryRun":true}`)
+	a.must(201, post, "/api/v1/respond", a.service, `{"customerId":"c","outcome":"accept","dryRun":false,"attributes":{"dryRun":true}}`)
 	a.must(400, remove, "/api/v1/customers/c?dryRun=true", a.admin, "")
 	a.must(400, post, "/api/v1/respond?dry_run=true", a.service, `{"customerId":"c","outcome":"accept"}`)
 }
 
 func TestOutcomesThatExpandGoToTheLogInPortions(t *testing.T) {
 	a := startAPI(t)
-	one := `{"customerId":"c%d","outcome":"accept","attributes":{"` + strings.Repeat("n", 255) + `":[` + numbered(499, `"%d"`) + `]}}`
+	one := `{"customerId":"c%d","outcome":"accept","attributes":{"` + strings.Repeat("n", 80) + `":[` + numbered(499, `"%d"`) + `]}}`
 	before := a.engine.AppliedIndex()
-	a.must(200, post, "/api/v1/respond/bulk", a.service, `{"outcomes":[`+numbered(120, one)+`]}`)
+	a.must(200, post, "/api/v1/respond/bulk", a.service, `{"outcomes":[`+numbered(330, one)+`]}`)
 	if n := a.engine.AppliedIndex() - before; n < 4 {
-		t.Errorf("16 MB are in %d entries, want at least 4", n)
+		t.Errorf("14 MB are in %d entries, want at least 4", n)
 	}
 }

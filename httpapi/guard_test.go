@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"regexp"
 	"runtime"
 	"strings"
 	"syscall"
@@ -378,5 +379,26 @@ func TestATenantAndBodiesWithoutAKeyLeaveRoom(t *testing.T) {
 	}
 	if !b.take(senderOf(&core.Principal{TenantID: "b", KeyID: "3"}), 0, 8<<20) {
 		t.Errorf("%d bytes are taken, want an eighth left", b.used.Load())
+	}
+}
+
+// A proxy sends the requests of many clients over one connection. So no answer may leave a body behind.
+func TestNoBodyIsTakenForARequest(t *testing.T) {
+	a := startAPI(t)
+	id := a.optimization(fmt.Sprintf(pageBody, "mab", 0)).ID
+	a.must(200, patch, "/api/v2/optimizations/"+id, a.editor, `{"public_serve":true,"allowed_origins":["https://shop.example"]}`)
+	const hidden = "GET /healthz HTTP/1.1\r\nHost: x\r\nX-Request-Id: hidden\r\n\r\n"
+	body := strings.Repeat(" ", firstRead) + hidden
+	targets := []string{"GET /console", "HEAD /console/", "GET /", "GET /nothing", "GET //"}
+	for _, rt := range a.table {
+		path := regexp.MustCompile(`\{.*\}`).ReplaceAllString(rt.path, id)
+		targets = append(targets, rt.method+" "+path, "OPTIONS "+path, "HEAD "+path)
+	}
+	for _, target := range targets {
+		got := a.raw(fmt.Sprintf("%s HTTP/1.1\r\nHost: x\r\nAccept: text/html\r\nOrigin: https://shop.example\r\nAccess-Control-Request-Method: POST\r\n"+
+			"Content-Length: %d\r\n\r\n%sGET /healthz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n", target, len(body), body))
+		if strings.Contains(got, "X-Request-Id: hidden") {
+			t.Errorf("%s: the body was served as a request", target)
+		}
 	}
 }

@@ -378,17 +378,16 @@ func (s *Server) handle(ctx *fasthttp.RequestCtx) {
 	case !s.opened.Load() && (at == nil || !at.idle):
 		s.refuse(ctx, decision.Errorf(decision.KindUnavailable, "the node is starting; GET /healthz says how far it is"), rejectEarly)
 		ctx.Response.Header.Set("Retry-After", "1")
-		s.drainBody(ctx)
 	case serve != nil:
 		serve(ctx, param)
+		return
 	case at == nil:
 		s.refuse(ctx, decision.Errorf(decision.KindNotFound, "no route %s", clip(string(ctx.Path()))), rejectPath)
-		s.drainBody(ctx)
 	case !s.preflight(ctx):
 		s.refuse(ctx, decision.Errorf(decision.KindMethodNotAllowed, "method %s is not for this path, want %s", clip(string(ctx.Method())), at.allow), rejectPath)
 		ctx.Response.Header.Set("Allow", at.allow)
-		s.drainBody(ctx)
 	}
+	s.drainBody(ctx)
 }
 
 // drainBody leaves the connection behind the request's body, or closes it.

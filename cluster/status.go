@@ -70,6 +70,7 @@ type Status struct {
 	LogRewritten  time.Time        `metric:"log_rewritten_timestamp_seconds" help:"When this node last rewrote its log for --log-retention, or first started with it, Unix time; 0: there is no limit."`
 	DiskBytes     uint64           `metric:"disk_bytes" help:"Size of the disk with the data directory, in bytes."`
 	DiskFree      uint64           `metric:"disk_free_bytes" help:"Free bytes of the disk with the data directory."`
+	InodesShort   bool             `metric:"disk_inodes_short" help:"1 if that disk has room for fewer than 1000 more files, and for less than a tenth of all."`
 }
 
 var roles = map[raft.RaftState]string{
@@ -108,6 +109,7 @@ func (n *Node) Status() Status {
 		s.LogRewritten = time.UnixMilli(at)
 	}
 	s.DiskBytes, s.DiskFree = logstore.Space(n.cfg.DataDir)
+	s.InodesShort = logstore.InodesShort(n.cfg.DataDir)
 	if last := n.raft.LastContact(); s.Role == "leader" {
 		s.LastContact = 0
 	} else if !last.IsZero() {

@@ -11,3 +11,9 @@ func Space(dir string) (size, free uint64) {
 	}
 	return s.Blocks * uint64(s.Bsize), s.Bavail * uint64(s.Bsize)
 }
+
+// InodesShort reports whether a directory's filesystem has room for only a few more files.
+func InodesShort(dir string) bool {
+	var s syscall.Statfs_t
+	return syscall.Statfs(dir, &s) == nil && s.Ffree < min(s.Files/10, 1000)
+}

@@ -62,7 +62,7 @@ func (n *Node) appendLocal(entry []byte, term, seq uint64) {
 		return
 	}
 	go func() {
-		if err := future.Error(); err != nil {
+		if err := n.result(future); err != nil {
 			n.notAppended(seq, n.classify(err))
 		}
 	}()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"sync"
 	"sync/atomic"
 
@@ -193,10 +194,19 @@ func (n *Node) boundTrailing() error {
 	return n.raft.ReloadConfig(c)
 }
 
+// result waits for a future until the node stops. When Raft ends, it never answers the entries
+// that wait for the machine. Its futures have a field against that, but their type is not exported.
+func (n *Node) result(f raft.Future) error {
+	if stop := reflect.Indirect(reflect.ValueOf(f)).FieldByName("ShutdownCh"); stop.CanSet() {
+		stop.Set(reflect.ValueOf(n.stop))
+	}
+	return f.Error()
+}
+
 // await waits for one of Raft's futures. Even the call that returns it may block.
 func (n *Node) await(ctx context.Context, what string, ask func() raft.Future) error {
 	done := make(chan error, 1)
-	go func() { done <- ask().Error() }()
+	go func() { done <- n.result(ask()) }()
 	select {
 	case err := <-done:
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster/datadir"
+	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/cluster/logstore"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/snapshot"
@@ -520,5 +521,47 @@ func TestAloneStartsWithoutWarnings(t *testing.T) {
 	}
 	if log.contains(`"level":"warn"`) || log.contains(`"level":"error"`) {
 		t.Errorf("got warnings:\n%s", log.tail(4<<10))
+	}
+}
+
+// With a new log the terms would begin again, and later snapshots would count as older ones.
+func TestADeletedLogIsNoticed(t *testing.T) {
+	cfg := testConfig(t)
+	for range 3 {
+		n := open(t, cfg, &counter{})
+		ready(t, n)
+		propose(t, n, "old")
+		must(t, n.Snapshot(t.Context()))
+		shut(t, n)
+	}
+	must(t, os.Remove(filepath.Join(cfg.DataDir, logstore.FileName)))
+	if n, err := Open(cfg, &counter{}, testLog(t)); err == nil {
+		shut(t, n)
+		t.Fatal("the node started")
+	} else if !strings.Contains(err.Error(), "cluster recover") {
+		t.Errorf("got %v, want it to say what to do", err)
+	}
+	_, err := datadir.Recover(cfg.DataDir, false, barrier, zerolog.Nop())
+	must(t, err)
+	n := open(t, cfg, &counter{})
+	ready(t, n)
+	written := propose(t, n, "new").Index
+	must(t, n.Snapshot(t.Context()))
+	if all, err := n.dir.Snapshots.List(); err != nil || all[0].Index < written {
+		t.Errorf("got %v; the newest snapshot is %+v, want one with entry %d", err, all[0], written)
+	}
+}
+
+func TestNobodyWaitsForRaftAfterAStop(t *testing.T) {
+	m := &counter{}
+	n := open(t, testConfig(t), m)
+	ready(t, n)
+	m.mu.Lock() // so Raft cannot answer
+	defer m.mu.Unlock()
+	entry := logentry.Encode(nil, logentry.Header{ForTerm: n.raft.CurrentTerm()}, []byte("a"))
+	stopped := &Node{stop: make(chan struct{})}
+	close(stopped.stop)
+	if err := stopped.result(n.raft.Apply(entry, patience)); !errors.Is(err, raft.ErrRaftShutdown) {
+		t.Errorf("got %v, want %v", err, raft.ErrRaftShutdown)
 	}
 }

@@ -70,7 +70,7 @@ func (n *Node) appendForward(ctx context.Context, peer string, entry []byte, tim
 	}
 	n.forwarded.Add(size)
 	go func() {
-		err := future.Error()
+		err := n.result(future)
 		n.forwarded.Add(-size)
 		if err == nil {
 			answer(future.Index(), nil)

@@ -115,6 +115,9 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 	if d.Start, err = chooseStart(store, d.Log, d.HighWater.Index(), log); err != nil {
 		return nil, err
 	}
+	if err := d.Start.checkTerm(d.Log); err != nil {
+		return nil, err
+	}
 	if err := os.RemoveAll(filepath.Join(path, restoreName)); err != nil { // of a restore that was killed at its end
 		return nil, err
 	}

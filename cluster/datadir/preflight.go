@@ -94,7 +94,7 @@ func (b *Start) follow(logs *logstore.Store, from, high uint64) error {
 			}
 			return err
 		}
-		b.term = l.Term
+		b.term = max(b.term, l.Term)
 		if l.Type == raft.LogConfiguration {
 			b.Membership = raft.DecodeConfiguration(l.Data)
 		}
@@ -106,6 +106,17 @@ func (b *Start) follow(logs *logstore.Store, from, high uint64) error {
 		return decision.Errorf(decision.KindInternal, "the snapshots and the log reach entry %d, but this node has applied entry %d: committed entries are lost; rebuild this node from its peers, or restore a copy of the data directory", b.Last, high)
 	}
 	return nil
+}
+
+// checkTerm refuses a log that has lost its term. The node would use terms again and could vote
+// twice. Its new snapshots would count as older ones, so backups would lack all later writes.
+func (b *Start) checkTerm(logs *logstore.Store) error {
+	term, err := logs.Term()
+	if err != nil || term >= b.term {
+		return err
+	}
+	return decision.Errorf(decision.KindInternal, "%s has term %d, but this node has data of term %d: the file was deleted or replaced; "+
+		"put it back, or rebuild this node from its peers; a node alone can go on without it after praetor cluster recover", logs.Path, term, b.term)
 }
 
 // rosterOfSnapshot restores the roster of a snapshot.

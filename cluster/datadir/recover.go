@@ -110,7 +110,7 @@ func (r *Recovered) leaveAlone(owner *Owner, logs *logstore.Store, address raft.
 	if err != nil {
 		return err
 	}
-	term++ // no leader has appended in it
+	term = max(term, r.Term) + 1 // no leader has appended in it
 	if err := owner.JoinCluster(members.NewClusterID()); err != nil {
 		return err
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
@@ -50,6 +52,14 @@ func (n *node) killed(t testing.TB) *node {
 	return start(t, n.dir, n.options...)
 }
 
+// recovered is a restart from what may be an older copy: the later answers to its decisions are lost.
+func (n *node) recovered(t testing.TB) *node {
+	t.Helper()
+	n.stop()
+	must(Recover(n.dir, false, zerolog.Nop()))
+	return start(t, n.dir, n.options...)
+}
+
 // A crash loses the silence of the open decisions, so a training leaves out their acceptances
 // too. A planned restart loses nothing.
 func TestTrainingAfterACrash(t *testing.T) { withBothIDs(t, testTrainingAfterACrash) }
@@ -59,7 +69,7 @@ func testTrainingAfterACrash(t *testing.T, clientIDs bool) {
 		name  string
 		again func(*node, testing.TB) *node
 		rows  int
-	}{{"crash", (*node).killed, 1000}, {"restart", (*node).restart, 2600}} {
+	}{{"crash", (*node).killed, 1000}, {"recovery", (*node).recovered, 1000}, {"restart", (*node).restart, 2600}} {
 		n := fresh(t, quick).naming(clientIDs)
 		m := n.model("m", decision.ContextualBandit)
 		n.everyTenthAccepts(m, 1600, now())

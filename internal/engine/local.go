@@ -26,6 +26,12 @@ import (
 	"github.com/praetor-engine/praetor/internal/state"
 )
 
+// The files of the pending decisions.
+const (
+	pendingName    = "pending"
+	progressEnding = ".progress"
+)
+
 // localState is what a node has of its own. The log drives it and other nodes ask it, so it is
 // there before the log is opened.
 type localState struct {
@@ -65,13 +71,13 @@ func openLocal(config *Config, log zerolog.Logger) (*localState, error) {
 	}
 	l := &localState{
 		history: store, decisions: decisions, checker: core.NewChecker(config.Cluster.NodeID, log), feed: notifications.NewFeed(),
-		jobs: jobs.NewRunner(config.TrainWorkers), pending: waiting, pendingFile: filepath.Join(config.Cluster.DataDir, "pending"),
+		jobs: jobs.NewRunner(config.TrainWorkers), pending: waiting, pendingFile: filepath.Join(config.Cluster.DataDir, pendingName),
 	}
 	l.jobs.Timeout = config.TrainTimeout
 	if err = l.pending.Load(l.pendingFile); err != nil {
 		log.Warn().Err(err).Msg("decisions from before the restart are lost; their outcomes are recorded, and models that learn from silence do not learn them")
 	}
-	if l.progress, err = pending.OpenProgress(l.pendingFile+".progress", waiting.Now().Steady(), err == nil); err != nil {
+	if l.progress, err = pending.OpenProgress(l.pendingFile+progressEnding, waiting.Now().Steady(), err == nil); err != nil {
 		log.Warn().Err(err).Msg("cannot note that the node runs; after a crash, trainings may not know which decisions it lost")
 	}
 	if config.MonitorScores > 0 {

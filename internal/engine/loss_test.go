@@ -106,7 +106,7 @@ func TestARecoveryLosesTheOpenDecisionsOfTheOthers(t *testing.T) {
 	must(Recover(left.dir, false, zerolog.Nop()))
 	n := start(t, left.dir, func(c *Config) { c.Cluster.NodeID = left.NodeID })
 	n.tenant = left.tenant
-	n.wantOnlyNewRows(model, now())
+	n.wantOnlyNewRows(model, now()+3000)
 }
 
 // again starts a stopped member at its address.

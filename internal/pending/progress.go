@@ -74,6 +74,19 @@ func OpenProgress(path string, now decision.Time, loaded bool) (*Progress, error
 	return p, errors.Join(p.loadBehind(), p.loadOutage(), p.write(0, os.O_SYNC))
 }
 
+// MarkLost changes the file of a stopped node, so that it reports its decisions as lost.
+func MarkLost(path string) error {
+	b, err := os.ReadFile(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err != nil || len(b) != progressSize {
+		return err
+	}
+	b[progressSize-1] = 0
+	return durable.WriteFile(path, path+".new", b)
+}
+
 func (p *Progress) loadBehind() error {
 	b, err := os.ReadFile(p.path + tenantsEnding)
 	if err != nil {

@@ -455,3 +455,32 @@ func TestTheLakeIsComparedWithTheHistory(t *testing.T) {
 		})
 	}
 }
+
+// Each day is a file. A tenant with very many days does not make the others wait for all of them.
+func TestLakeWritesManyDaysInTurns(t *testing.T) {
+	t.Parallel()
+	dir, n := t.TempDir(), fresh(t)
+	first, spread := n.tenant, mixed(150)
+	for i := range spread {
+		spread[i].At = int64(now()) - int64(i)*24*3_600_000
+	}
+	n.record(spread...)
+	n.newTenant("other")
+	n.tenant = "other"
+	n.record(mixed(3)...)
+	_, w := n.writer(dir)
+	at := time.Now()
+	w.Look(n.ctx, at)
+	many, _ := inLake(t, dir, first)
+	if few, _ := inLake(t, dir, "other"); len(few) != 3 || len(many) == len(spread) {
+		t.Errorf("after one turn: got %d and %d rows, want 3 and fewer than %d", len(few), len(many), len(spread))
+	}
+	n.tenant = first
+	must(n.Outcomes.EraseCustomer(n.ctx, n.w(), "c3"))
+	for i := range 5 {
+		w.Look(n.ctx, at.Add(time.Duration(i)*2*time.Hour))
+	}
+	if got, _ := inLake(t, dir, first); !slices.Equal(got, n.history()) {
+		t.Errorf("the lake has %d rows, and the history %d", len(got), len(n.history()))
+	}
+}

@@ -36,6 +36,7 @@ type Range struct {
 	Rows    int
 	Full    bool // it reached the limits; more may follow
 	days    []decision.Date
+	written []File // by WriteSome, of the first days
 	suffix  string // of the files' names
 }
 
@@ -72,17 +73,30 @@ func dayOf(o *decision.Outcome) decision.Date { return decision.DateOf(decision.
 // daysAtATime is how many files are made in one pass over the history: each takes memory.
 const daysAtATime = 4
 
-// Write writes the range's files. Of the files that begin where it does, or later, others are
-// removed: they are of outcomes that were removed since, or of a log that a restored backup
-// does not have.
-func (r *Range) Write(ctx context.Context, store objectstore.Store, history History, before []File) (written []File, err error) {
-	for days := range slices.Chunk(r.days, daysAtATime) {
+// Days returns how many files are still to be written.
+func (r *Range) Days() int { return len(r.days) - len(r.written) }
+
+// WriteSome writes the next n files.
+func (r *Range) WriteSome(ctx context.Context, store objectstore.Store, history History, n int) error {
+	for days := range slices.Chunk(r.days[len(r.written):][:n], daysAtATime) {
 		files, err := r.writeDays(ctx, store, history, days)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		written = append(written, files...)
+		r.written = append(r.written, files...)
 	}
+	return nil
+}
+
+// Write writes the rest of the range's files, and returns all. Of the files that begin where it does, or later, others are
+// removed: they are of outcomes that were removed since, or of a log that a restored backup
+// does not have.
+func (r *Range) Write(ctx context.Context, store objectstore.Store, history History, before []File) ([]File, error) {
+	if err := r.WriteSome(ctx, store, history, r.Days()); err != nil {
+		return nil, err
+	}
+	written := r.written
+	r.written = nil
 	for _, old := range before {
 		if !slices.ContainsFunc(written, func(f File) bool { return f.Name == old.Name }) {
 			if err := store.Delete(ctx, old.Name); err != nil {

@@ -45,7 +45,13 @@ type Writer struct {
 type progress struct {
 	after, through uint64
 	files          []lakefile.File
+	// unfinished is a range of many days. It gets one turn at each look, so that other tenants do not wait for it.
+	unfinished *lakefile.Range
+	floor      uint64 // of the history when that began
 }
+
+// daysInATurn is how many files of a range are written before other tenants have their turn.
+const daysInATurn = 64
 
 // NewWriter returns a writer for a term that begins.
 func NewWriter(l *Lakes) *Writer {
@@ -132,7 +138,44 @@ func (w *Writer) work(ctx context.Context, now time.Time) error {
 	if !w.known {
 		return nil
 	}
+	if err := w.takeTurns(ctx); err != nil {
+		w.failing.Store(true)
+		return err
+	}
 	return w.remove(ctx, now)
+}
+
+// takeTurns goes on with the unfinished ranges. Each is complete at its end, so it is written only once.
+func (w *Writer) takeTurns(ctx context.Context) error {
+	for ordinal, p := range w.tenants {
+		r := p.unfinished
+		if r == nil {
+			continue
+		}
+		t, ok := w.Machine.Directory.Tenants()[r.Tenant]
+		if !ok || t.Ordinal != ordinal || w.Machine.History.Floor(ordinal) > max(p.floor, p.after) {
+			delete(w.tenants, ordinal) // the next writing goes on from the files, as after a crash
+			continue
+		}
+		if _, err := w.check(ctx); err != nil { // an empty mount point takes any file
+			return err
+		}
+		if err := r.WriteSome(ctx, w.store, w.history(&t), min(r.Days(), daysInATurn)); err != nil {
+			return err
+		}
+		if r.Days() > 0 {
+			continue
+		}
+		if _, err := r.Write(ctx, w.store, w.history(&t), p.files); err != nil {
+			return err
+		}
+		w.rows.Add(uint64(r.Rows))
+		p.unfinished, w.due = nil, time.Time{} // more may follow
+		if err := w.complete(ctx, &t, p.after, r.Through); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func do(ctx context.Context, on *core.Core, kind command.Kind, c any) error {
@@ -195,6 +238,9 @@ func (w *Writer) write(ctx context.Context, now time.Time) error {
 		if err := w.tenant(ctx, &t, upTo, now); err != nil {
 			return err
 		}
+		if w.tenants[t.Ordinal].unfinished != nil {
+			written = 0
+		}
 	}
 	return w.move(ctx, lake.Move{Written: written})
 }
@@ -220,7 +266,7 @@ func (w *Writer) tenant(ctx context.Context, t *catalogue.Tenant, upTo uint64, n
 	for {
 		position := w.state().Position(t.Ordinal)
 		p, err := w.progress(ctx, t, position.Through)
-		if err != nil {
+		if err != nil || p.unfinished != nil {
 			return err
 		}
 		dayOver := decision.DateOf(position.At) != decision.DateOf(decision.TimeOf(now))
@@ -235,6 +281,10 @@ func (w *Writer) tenant(ctx context.Context, t *catalogue.Tenant, upTo uint64, n
 		r, err := lakefile.Measure(ctx, history, t.ID, p.after, upTo, w.config.Limits)
 		if err != nil {
 			return err
+		}
+		if r.Days() > daysInATurn {
+			p.unfinished, p.floor = r, w.Machine.History.Floor(t.Ordinal)
+			return nil
 		}
 		if p.files, err = r.Write(ctx, w.store, history, p.files); err != nil {
 			delete(w.tenants, t.Ordinal) // some may be written
@@ -277,7 +327,7 @@ func (w *Writer) progress(ctx context.Context, t *catalogue.Tenant, after uint64
 	}
 	w.tenants[t.Ordinal] = p
 	floor := w.Machine.History.Floor(t.Ordinal)
-	if len(p.files) == 0 || floor <= after {
+	if len(p.files) == 0 || floor <= after || p.unfinished != nil {
 		return p, nil
 	}
 	// The history has lost a part of the range: the files keep it, and are complete.

@@ -1,10 +1,12 @@
 """Moves a tenant between two cells behind HAProxy under load: nothing that was acknowledged is lost, nothing counts twice, and scores stay as they are."""
 
 import collections
+import contextlib
 import http.client
 import json
 import os
 import pathlib
+import resource
 import shutil
 import socket
 import subprocess
@@ -134,6 +136,17 @@ def test(work: pathlib.Path, processes: list) -> None:
 
     def scores() -> list:
         return [shop.call("POST", f"/algorithm-models/{stays}/score", {"customerId": f"P{n}", "offerId": f"offer-{n % 5}", "attributes": {"age": n % 60, "device": "phone"}})["score"] for n in range(50)]
+
+    # A stranger's unfinished requests leave room for others, and a request without a key finds a cell.
+    with contextlib.ExitStack() as held:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        for _ in range(1100):
+            with contextlib.suppress(ConnectionError):
+                stranger = held.enter_context(socket.create_connection(("127.0.0.1", front), source_address=("127.0.0.9", 0)))
+                stranger.sendall(b"POST /api/v1/respond HTTP/1.1\r\nHost: x\r\nX-API-Key: none\r\nContent-Length: 9\r\n\r\n{")
+        probe = held.enter_context(contextlib.closing(http.client.HTTPConnection("127.0.0.1", front, timeout=20)))
+        probe.request("GET", "/readyz")
+        assert probe.getresponse().status == 200
 
     before = scores()
     assert len(set(before)) > 5, before

@@ -87,6 +87,8 @@ type ExperimentResults struct {
 	// MixedSplits says that an older build changed the split and went on counting. There is no
 	// verdict until the next change.
 	MixedSplits bool `json:"mixedSplits,omitempty"`
+	// OrderWarning is nil unless some days put in doubt which of several winners is the best. None is promoted then.
+	OrderWarning *DaysWarning `json:"orderWarning,omitempty"`
 }
 
 // VariantResult has the results of one variant. The champion
@@ -169,7 +171,7 @@ type DaysWarning struct {
 	Reason string `json:"reason"` // DaysBehind, DaysFell, DaysMissing, DaysFaded or DaysValue
 	From   Date   `json:"from"`
 	To     Date   `json:"to"` // included
-	// One of them is the champion. The leader has the higher rate over the whole experiment; with DaysValue it earns more.
+	// The leader has the higher rate over the whole experiment; with DaysValue it earns more.
 	Leader DaysOfVariant `json:"leader"`
 	Rival  DaysOfVariant `json:"rival"`
 }

@@ -142,6 +142,8 @@ type WinnerDaysWarning struct {
 	To     Date        `json:"to"`     // included
 	Leader RatesOfDays `json:"leader"` // the winner
 	Rival  RatesOfDays `json:"rival"`
+	// Context has a factor and its level, if the warning and its rates are of these visitors alone.
+	Context map[string]any `json:"context,omitempty"`
 }
 
 // String says what was found, and what to do.
@@ -149,6 +151,9 @@ func (w *WinnerDaysWarning) String() string {
 	found := fmt.Sprintf("variant %d is behind variant %d: %.4f against %.4f", w.Leader.Number, w.Rival.Number, w.Leader.Rate, w.Rival.Rate)
 	if w.Reason == DaysFell {
 		found = fmt.Sprintf("variant %d has %.4f, and %.4f on its other days", w.Rival.Number, w.Rival.Rate, w.Rival.OtherRate)
+	}
+	for factor, level := range w.Context {
+		found += fmt.Sprintf(", where %s is %v", factor, level)
 	}
 	return fmt.Sprintf("from %s to %s %s. Check that the rewards of both arrive, and train again. If the warning stays, make a new optimization", w.From, w.To, found)
 }

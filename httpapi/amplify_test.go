@@ -251,6 +251,7 @@ func TestCostlyRequestsOfATenantTakeTurns(t *testing.T) {
 		}
 	}
 	waits(a.reportTurns, get, path, "", 200)
+	waits(a.resultTurns, get, "/api/v2/optimizations/o/results", "", 404)
 	waits(a.serialTurns, remove, "/api/v1/customers/c", "", 204)
 	waits(a.serialTurns, remove, "/api/v1/imports/i", "", 404)
 	waits(a.serialTurns, post, "/api/v2/warehouse/connections/c/test", "", 404)

@@ -124,7 +124,7 @@ func (s *Server) experimentResults(rq *request) error {
 		return err
 	}
 	out := api.ExperimentResults{ExperimentID: r.ID, Status: string(r.Status), StartedAt: r.StartedAt, Variants: r.Variants, SRM: r.SRM, Answers: r.Answers, Shadow: r.Shadow}
-	out.CountedSince, out.MixedSplits = api.Time(r.CountedSince), r.MixedSplits
+	out.CountedSince, out.MixedSplits, out.OrderWarning = api.Time(r.CountedSince), r.MixedSplits, r.OrderWarning
 	if by != "" {
 		out.Days = s.engine.Experiments.ResultsByDay(rq.tenant(), r.ID)
 	}

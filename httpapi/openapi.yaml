@@ -5155,6 +5155,7 @@ components:
         reason: {type: string, enum: [leader_behind, rival_fell], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its rewards got lost, and the other days do not show that the leader is better"}
         from: {type: string, format: date}
         to: {type: string, format: date, description: included}
+        context: {type: object, additionalProperties: true, description: "a context factor and its level, if the warning and its rates are of these visitors alone"}
         leader: {$ref: "#/components/schemas/V2RatesOfDays"}
         rival: {$ref: "#/components/schemas/V2RatesOfDays"}
     V2RatesOfDays:
@@ -7084,7 +7085,7 @@ components:
       required: [converged, because, offerId, probabilityBest, rate, lower, upper, expectedLoss, lossBound, evidence]
       properties:
         converged: {type: boolean}
-        because: {type: string, enum: [best, little_to_lose, undecided, little_evidence, outdated]}
+        because: {type: string, enum: [best, little_to_lose, undecided, little_evidence, outdated, different_candidates]}
         offerId: {type: string, description: the arm with the greatest mean rate}
         probabilityBest: {type: number, format: double, minimum: 0, maximum: 1}
         rate: {type: number, format: double}
@@ -7321,7 +7322,7 @@ components:
         message: {type: string, description: "the same in plain words, with its figures"}
     DaysWarning:
       type: object
-      description: "days that put the comparison with the champion in doubt; absent if there are none. anytime is then not conclusive, and autoPromote does not promote the variant. The leader has the higher rate over the whole experiment; it or its rival is the champion"
+      description: "days that put the comparison with the champion in doubt; absent if there are none. anytime is then not conclusive, and autoPromote does not promote the variant. The leader has the higher rate over the whole experiment; it or its rival is the champion. As orderWarning it is about two challengers that are both better than the champion: their verdicts stand, and autoPromote promotes none"
       required: [reason, from, to, leader, rival]
       properties:
         reason: {type: string, enum: [leader_behind, rival_fell, rival_missing, lead_faded, value_changed], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its acceptances got lost, and the other days show no winner. rival_missing: the rival has clearly less than its share of the answers on these days, and the other days show no winner. lead_faded: the lead is clearly smaller on the last days, and these show no winner. value_changed: as the first two, but of what a sample earns; the leader is the one that earns more, and only value.anytime is withheld"}
@@ -7428,6 +7429,7 @@ components:
         srm: {$ref: "#/components/schemas/SampleRatio"}
         answers: {$ref: "#/components/schemas/SampleRatio"}
         countedSince: {type: string, format: date-time, description: "the last change of the split: `variants` has only what was decided since then, and for 30 days only a part of the earlier customers; absent: since the start"}
+        orderWarning: {$ref: "#/components/schemas/DaysWarning"}
         mixedSplits: {type: boolean, description: "an older build changed the split and went on counting; there is no verdict until the next change"}
         shadow: {$ref: "#/components/schemas/ShadowScores"}
         days:

@@ -61,6 +61,7 @@ type Server struct {
 	reportTurns  *turns
 	ingestTurns  *turns
 	serialTurns  *turns
+	resultTurns  *turns
 	turns        *turns
 	tls          *tls.Config         // nil: none
 	certificates *certificate.Source // nil: none
@@ -167,7 +168,7 @@ func newServer(cfg Config, g gate, log zerolog.Logger, reg *prometheus.Registry)
 	s := &Server{
 		cfg: cfg, log: log, gatherer: reg, metrics: m, load: newLoad(m.seconds), bodies: bodies, now: time.Now,
 		answers: answers, turns: newReadTurns(cfg.BodyMemory), stateTurns: newStateTurns(cfg.BodyMemory), rebuildTurns: newRebuildTurns(), reportTurns: newReportTurns(),
-		serialTurns: newSerialTurns(), ingestTurns: newIngestTurns(),
+		serialTurns: newSerialTurns(), ingestTurns: newIngestTurns(), resultTurns: newResultTurns(),
 		limiters: make(map[Class]*limiter), drained: make(chan struct{}),
 		streams: newEventStreams(cfg.MaxEventStreams), recheck: time.Second,
 		batches:   &openStreams{of: "scores", most: maxBatchStreams, byTenant: map[string]int{}},

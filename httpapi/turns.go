@@ -68,6 +68,11 @@ func newIngestTurns() *turns {
 	return newTurns(math.MaxInt32, tenantTurns, rejectBusy, "this tenant's other exposures")
 }
 
+// newResultTurns is for the results of optimizations, which work on a copy of all counts.
+func newResultTurns() *turns {
+	return newTurns(math.MaxInt32, 1, rejectBusy, "the results of this tenant's other optimizations")
+}
+
 // newReportTurns returns turns in which a tenant's report waits for at most one of each other tenant.
 func newReportTurns() *turns {
 	return newTurns(1, 1, rejectBusy, "other reports of predictors")

@@ -139,7 +139,7 @@ func (s *Server) replyOptimization(rq *request, status int, d *optimizations.Det
 	answer := answerOfOptimization(d)
 	if d.Status == optimization.Completed && d.Model.Status != optimization.ModelArchived {
 		// The change is made, so a fault of the model must not fail the answer.
-		if r, err := s.engine.Optimizations.Results(rq.ctx, rq.tenant(), d.ID); err == nil && r.Trained != nil {
+		if r, err := rq.resultsOf(d.ID); err == nil && r.Trained != nil {
 			answer.Winner = answerOfWinner(&r)
 		}
 	}
@@ -185,7 +185,7 @@ func (s *Server) optimizationResults(rq *request) error {
 	if err != nil {
 		return err
 	}
-	r, err := s.engine.Optimizations.Results(rq.ctx, rq.tenant(), rq.about)
+	r, err := rq.resultsOf(rq.about)
 	if err != nil {
 		return err
 	}
@@ -219,6 +219,15 @@ func (s *Server) optimizationResults(rq *request) error {
 		}
 	}
 	return rq.replyV2(fasthttp.StatusOK, answer)
+}
+
+// resultsOf computes the results of an optimization in the tenant's turn.
+func (rq *request) resultsOf(id string) (r optimizations.Results, err error) {
+	err = rq.inTurn(rq.server.resultTurns, func(rq *request) (err error) {
+		r, err = rq.server.engine.Optimizations.Results(rq.ctx, rq.tenant(), id)
+		return err
+	})
+	return r, err
 }
 
 func variantResults(r *optimizations.Results) []api.VariantFigures {

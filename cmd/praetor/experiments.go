@@ -211,6 +211,9 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 	if r.CountedSince != 0 {
 		fmt.Fprintf(w, "counted      since %s, when the split was changed; --by-day has all outcomes\n", moment(r.CountedSince))
 	}
+	if r.OrderWarning != nil {
+		fmt.Fprintf(w, "\norder        it is not known which challenger is best: %s\n", r.OrderWarning)
+	}
 	if r.MixedSplits {
 		fmt.Fprintln(w, "counted      over several splits, so the rates cannot be compared: change the split to count again")
 	}

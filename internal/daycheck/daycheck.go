@@ -74,6 +74,14 @@ func (p Pair) Check() (d Doubt, found bool) {
 	return d, found && (d.Behind || !p.Shows(d.Leader.Outside, d.Rival.Outside))
 }
 
+// Behind is the part of Check that finds a leader behind. Cost: O(days).
+func (p Pair) Behind() (d Doubt, found bool) {
+	a, b := sumsOf(p.Leader), sumsOf(p.Rival)
+	d, found = p.behind(a, b)
+	d.Leader, d.Rival = a.split(d.First, d.End), b.split(d.First, d.End)
+	return d, found
+}
+
 // limit raises a number of standard errors so that all rivals together pass it about as often as one.
 func (p Pair) limit(errors float64) float64 {
 	return math.Sqrt(errors*errors + 2*math.Log(float64(max(p.Rivals, 1))))

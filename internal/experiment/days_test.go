@@ -229,3 +229,40 @@ func TestMissingDaysAgainstTheTruth(t *testing.T) {
 		}
 	}
 }
+
+// Two challengers are better than the champion. The days may still contradict their order.
+func TestOrderOfWinnersAgainstTheTruth(t *testing.T) {
+	const runs, days, daily = 200, 15, 1000
+	for _, c := range []struct {
+		name        string
+		second      course // the first has 19 %
+		least, most int    // runs in which none is promoted
+	}{
+		{"equal", steady(0.19), 0, 4},
+		{"better", steady(0.23), 0, 4},
+		{"a novelty ends", steady(0.3).times(0.13/0.3, 8, days), 196, runs},
+		{"yeses get lost", steady(0.23).times(1e-9, 1, 5), 196, runs},
+	} {
+		p, rng, held := plan(t, "e", 0, 33_34, 33_33, 33_33), rand.New(rand.NewPCG(8, 2)), 0
+		for range runs {
+			var history []api.TrialDay
+			counts := make([]Count, 4)
+			for day := range days {
+				d := api.TrialDay{Date: api.Date(day)}
+				for i, truth := range []course{steady(0.08), steady(0.19), c.second} {
+					yeses := binomial(rng, daily, truth(day))
+					counts[1+i].Samples, counts[1+i].Positives = counts[1+i].Samples+daily, counts[1+i].Positives+yeses
+					d.Variants = append(d.Variants, api.TrialFigures{Variant: p.Variants[1+i].Name, Samples: daily, Positives: yeses})
+				}
+				history = slices.Insert(history, 0, d)
+			}
+			r := p.Evaluate(counts)
+			r.CheckDays(history)
+			r.CheckOrder(history, days)
+			held += count((&Definition{AutoPromote: true, Status: StatusActive}).Promote(&r, PromotionInput{StartedAt: 1, Now: 1}) == nil)
+		}
+		if t.Logf("%s: none is promoted in %d of %d", c.name, held, runs); held < c.least || held > c.most {
+			t.Errorf("%s: want %d to %d", c.name, c.least, c.most)
+		}
+	}
+}

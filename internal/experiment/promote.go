@@ -128,6 +128,8 @@ func verdictHolds(h holds, r *Results, v *VariantResult) holds {
 		return h.and("value", "uncounted values, such as further purchases or refunds, could change what it earns against the champion; if that stays, compare the means with them and decide yourself")
 	case !earnsMore(v):
 		return h.and("value", "its rate is higher, but it is not shown to earn more")
+	case r.OrderWarning != nil:
+		return h.and("days", "some days put in doubt which challenger is best; check that the answers of all arrive, then promote one of them yourself")
 	}
 	return h
 }

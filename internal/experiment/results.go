@@ -64,8 +64,9 @@ type Results struct {
 	// Answers checks whether the samples are divided as planned.
 	Answers SRM `json:"answers"`
 	// CountedSince is the change of the split at which the counts started again, in Unix milliseconds.
-	CountedSince int64 `json:"countedSince,omitempty"`
-	MixedSplits  bool  `json:"mixedSplits,omitempty"` // see Plan.Mixed
+	CountedSince int64            `json:"countedSince,omitempty"`
+	MixedSplits  bool             `json:"mixedSplits,omitempty"`  // see Plan.Mixed
+	OrderWarning *api.DaysWarning `json:"orderWarning,omitempty"` // see CheckOrder
 
 	level      float64   // of one comparison
 	counts     []Count   // of each variant

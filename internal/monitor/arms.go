@@ -68,6 +68,7 @@ func addArms(to, arms []ArmCount) []ArmCount {
 // allocates nothing except for an arm that was not seen before.
 type armCounts struct {
 	choices atomic.Uint64
+	returns atomic.Uint64                        // see Day.Returns
 	counts  atomic.Pointer[map[string]*armCount] // replaced when an arm joins
 	mu      sync.Mutex                           // of replacing it
 	bytes   atomic.Int64                         // of the ids in counts
@@ -78,7 +79,8 @@ type armCounts struct {
 type armCount struct {
 	chosen, forced atomic.Uint64
 	eligible       atomic.Bool
-	reported       Date // of take: when it last reported the arm
+	seen           atomic.Uint64 // the last look at which it was a candidate
+	reported       Date          // of take: when it last reported the arm
 }
 
 // of returns the count of an arm. The offer's id may be in memory that is used
@@ -134,17 +136,36 @@ func (t *Track) Choose(chosen string, n int, candidate func(i int) (offerID stri
 	c := t.arms.Load()
 	if n < 2 {
 		c.of(chosen).forced.Add(1)
+	} else {
+		c.of(chosen).chosen.Add(1)
+	}
+	choice := c.choices.Add(1)
+	if choice%eligibleEvery != 1 || n < 2 {
 		return
 	}
-	c.of(chosen).chosen.Add(1)
-	if c.choices.Add(1)%eligibleEvery != 1 {
-		return
-	}
+	look, returned := choice/eligibleEvery+1, false
 	for i := range n {
-		if a := c.of(candidate(i)); !a.eligible.Load() {
+		a := c.of(candidate(i))
+		if !a.eligible.Load() {
 			a.eligible.Store(true)
 		}
+		if last := a.seen.Swap(look); last != 0 && last+1 < look {
+			returned = true
+		}
 	}
+	if returned {
+		c.returns.Add(1)
+	}
+}
+
+// LevelReturns is the level of the log that has Day.Returns.
+const LevelReturns = 23
+
+func (c *armCounts) takeReturns() uint64 {
+	if c == nil {
+		return 0
+	}
+	return c.returns.Swap(0)
 }
 
 // take empties the counts. An arm that could have been chosen and was not is reported

@@ -40,11 +40,12 @@ type Policy struct {
 
 // The reasons of a verdict.
 const (
-	BecauseBest         = "best"            // one arm is the best with a probability of 0.99
-	BecauseLittleToLose = "little_to_lose"  // choosing the leader loses no more than the bound
-	BecauseUndecided    = "undecided"       // neither
-	BecauseEvidence     = "little_evidence" // the leader has fewer than 100 outcomes
-	BecauseOutdated     = "outdated"        // the week had far fewer yeses than it believes
+	BecauseBest         = "best"                 // one arm is the best with a probability of 0.99
+	BecauseLittleToLose = "little_to_lose"       // choosing the leader loses no more than the bound
+	BecauseUndecided    = "undecided"            // neither
+	BecauseEvidence     = "little_evidence"      // the leader has fewer than 100 outcomes
+	BecauseOutdated     = "outdated"             // the week had far fewer yeses than it believes
+	BecauseCandidates   = "different_candidates" // not all requests have the same offers
 )
 
 // The bounds of a verdict: one on the probability, as Scott ends a test with, and one on the
@@ -190,7 +191,7 @@ const outdatedShare = 0.7
 
 // checked takes back a verdict that the week contradicts: beliefs have all outcomes since the start.
 func (l *Life) checked(p *Policy, v *Verdict, week []ArmCount, today Date) *Verdict {
-	if v == nil || !v.Converged || p.Weighted {
+	if v == nil || !v.Converged {
 		return v
 	}
 	var served, believed, responses, positives float64
@@ -205,10 +206,33 @@ func (l *Life) checked(p *Policy, v *Verdict, week []ArmCount, today Date) *Verd
 			responses, positives = responses+float64(d.Responses), positives+float64(d.Positives)
 		}
 	}
-	if _, upper := learn.Wilson(positives, responses); responses >= leastEvidence && upper*served < outdatedShare*believed {
+	if _, upper := learn.Wilson(positives, responses); !p.Weighted && responses >= leastEvidence && upper*served < outdatedShare*believed {
 		v.Because, v.Converged = BecauseOutdated, false
+	} else if l.candidatesDiffer(v.OfferID, week, today) {
+		v.Because, v.Converged = BecauseCandidates, false
 	}
 	return v
+}
+
+// Offers that are added, or sold out for a time, come back less often than this.
+const (
+	leastReturns = 10
+	returnsShare = 0.05 // of the leader's decisions
+)
+
+// candidatesDiffer reports whether offers come and go between the week's requests, as with eligibility
+// rules. Their rates are then those of different customers.
+func (l *Life) candidatesDiffer(leader string, week []ArmCount, today Date) bool {
+	var returns, served uint64
+	for _, d := range l.upTo(today) {
+		if d.Date > today-weekDays {
+			returns += d.Returns
+		}
+	}
+	if at, found := slices.BinarySearchFunc(week, leader, byOffer); found {
+		served = week[at].served()
+	}
+	return returns >= leastReturns && eligibleEvery*float64(returns) > returnsShare*float64(served)
 }
 
 // collapse says why the allocation has collapsed; nil when it has not.
@@ -259,7 +283,7 @@ func (l *Life) cause(p *Policy, v *Verdict, a *Allocation, now decision.Time) (c
 	if b, ok := p.heavy(l.arms(DateOf(now)-weekDays+1, DateOf(now)), a.Leader); ok {
 		return CausePrior, fmt.Sprintf("%.0f %% of what is believed of offer %q was given and not observed: its prior or bootstrap weighs as much as %.0f outcomes", 100*b.Given/(b.Alpha+b.Beta), b.OfferID, b.Given)
 	}
-	if v != nil && v.Converged {
+	if v != nil && (v.Converged || v.Because == BecauseCandidates) { // nearly all requests had this offer
 		return CauseConverged, fmt.Sprintf("the evidence agrees: offer %q is the best with a probability of %.3f", v.OfferID, v.ProbabilityBest)
 	}
 	if v != nil && v.Because == BecauseOutdated {

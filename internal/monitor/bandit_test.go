@@ -416,3 +416,45 @@ func TestOutdatedBeliefsAgainstTheTruth(t *testing.T) {
 		}
 	}
 }
+
+// An offer that only good customers may get has the highest rate, also if they prefer another one.
+func TestNoVerdictAmongOffersForDifferentCustomers(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	for _, c := range []struct {
+		name   string
+		others []string
+		may    func(i int) bool // get the offer a
+		want   string
+	}{
+		{"all", []string{"b"}, func(int) bool { return true }, BecauseBest},
+		{"added later", []string{"b"}, func(i int) bool { return i > 2000 }, BecauseBest},
+		{"sold out for a time", []string{"b"}, func(i int) bool { return i/500%2 == 0 }, BecauseBest},
+		{"all but 1 %", []string{"b"}, func(int) bool { return rng.IntN(100) > 0 }, BecauseBest},
+		{"80 %", []string{"b"}, func(int) bool { return rng.IntN(10) < 8 }, BecauseCandidates},
+		{"30 %", []string{"b", "c"}, func(int) bool { return rng.IntN(10) < 3 }, BecauseCandidates},
+	} {
+		for range 100 {
+			r, store := NewRecorder(64, DefaultWindow), NewStore()
+			track := r.Track("t", "m")
+			for i := range 4000 {
+				offers := c.others
+				if c.may(i) {
+					offers = append([]string{"a"}, offers...)
+				}
+				track.Choose(offers[0], len(offers), func(i int) string { return offers[i] })
+			}
+			for _, d := range r.Take(noon) {
+				if err := store.Add(&d, noon); err != nil {
+					t.Fatal(err)
+				}
+			}
+			stored, err := Read(string(store.Capture().Append(nil)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if v := stored.lives["t"]["m"].Bandit(policy(200, 800, 40, 960, 10, 990), noon).Verdict; v.Because != c.want || v.Converged != (c.want == BecauseBest) {
+				t.Fatalf("%s: got %+v, want %s", c.name, v, c.want)
+			}
+		}
+	}
+}

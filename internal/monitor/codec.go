@@ -17,6 +17,7 @@ import (
 // builds that do not know them write the same as this one as long as there are none.
 // Version 3 also has Day.Unshown after each day; it is written only where one is not 0. So is version 4,
 // which adds Day.Late, version 5, which adds Day.Changed, and version 6, which ends each life with its Fallbacks.
+// Version 7 adds Day.Returns.
 const (
 	storeVersion     = 1
 	snoozedVersion   = 2
@@ -24,6 +25,7 @@ const (
 	lateVersion      = 4
 	changedVersion   = 5
 	fallbacksVersion = 6
+	returnsVersion   = 7
 )
 
 // The encoded sizes of the smallest of each.
@@ -57,12 +59,14 @@ func (c *Capture) version() byte {
 	for _, models := range c.lives {
 		for _, l := range models {
 			if l.Fallbacks.Degraded > 0 {
-				return fallbacksVersion
+				version = fallbacksVersion
 			}
 			for _, d := range l.Days {
 				switch {
+				case d.Returns != 0:
+					return returnsVersion
 				case len(d.Changed) > 0:
-					version = changedVersion
+					version = max(version, changedVersion)
 				case d.Late != 0:
 					version = max(version, lateVersion)
 				case d.Unshown != 0:
@@ -102,6 +106,9 @@ func (l *Life) append(b []byte, version byte) []byte {
 			for _, c := range d.Changed {
 				b = wire.AppendUvarint(wire.AppendUvarint(wire.AppendString(b, c.Field), c.Responses), c.Positives)
 			}
+		}
+		if version >= returnsVersion {
+			b = wire.AppendUvarint(b, d.Returns)
 		}
 	}
 	for _, list := range [][]AlertRecord{l.Open, l.Closed} {
@@ -165,8 +172,8 @@ func (h *Histogram) append(b []byte) []byte {
 func Read(s string) (*Capture, error) {
 	r := wire.NewReader(s)
 	version := r.Byte()
-	if version < storeVersion || version > fallbacksVersion {
-		r.Fail("want a store of version %d to %d, got %d", storeVersion, fallbacksVersion, version)
+	if version < storeVersion || version > returnsVersion {
+		r.Fail("want a store of version %d to %d, got %d", storeVersion, returnsVersion, version)
 	}
 	c := &Capture{lives: map[string]map[string]*Life{}}
 	for range r.Count(minTenant) {
@@ -201,6 +208,9 @@ func readLife(r *wire.Reader, model string, version byte) *Life {
 			for range r.Count(minChanged) {
 				d.Changed = append(d.Changed, ChangedInput{strings.Clone(r.String()), r.Uvarint(), r.Uvarint()})
 			}
+		}
+		if version >= returnsVersion {
+			d.Returns = r.Uvarint()
 		}
 		if i > 0 && d.Date <= l.Days[i-1].Date {
 			r.Fail("want days in order, got %v after %v", d.Date, l.Days[i-1].Date)

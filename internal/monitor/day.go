@@ -29,6 +29,8 @@ type Day struct {
 	LogLoss float64 // summed over the joined
 	// Arms are those of a bandit, ascending; kept for ArmDays.
 	Arms []ArmCount
+	// Returns counts the looks at a request's candidates that had an arm back which the look before lacked.
+	Returns uint64
 	// Changed are the inputs that responses changed, in the order of the log.
 	Changed []ChangedInput
 

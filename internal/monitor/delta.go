@@ -39,7 +39,8 @@ type Delta struct {
 	Responses         uint64 `json:"responses,omitempty"`
 	ResponsePositives uint64 `json:"responsePositives,omitempty"`
 	// Arms are those that a bandit chose or could have chosen.
-	Arms []ArmCount `json:"arms,omitempty"`
+	Arms    []ArmCount `json:"arms,omitempty"`
+	Returns uint64     `json:"returns,omitempty" since:"23"`
 	// Decisions are those of a model with an endpoint.
 	Decisions uint32 `json:"decisions,omitempty" since:"19"`
 	Degraded  uint32 `json:"degraded,omitempty" since:"19"`

@@ -336,7 +336,7 @@ func (r *Recorder) Take(now decision.Time) []Delta {
 	for _, t := range tracks {
 		served, arms := t.take(), t.arms.Load().take(today)
 		if len(served) > 0 || len(arms) > 0 {
-			d := Delta{Tenant: t.Tenant, Model: t.Model, Day: int32(today), Scores: served, Arms: arms}
+			d := Delta{Tenant: t.Tenant, Model: t.Model, Day: int32(today), Scores: served, Arms: arms, Returns: t.arms.Load().takeReturns()}
 			d.Decisions, d.Degraded = t.takeAsked()
 			key := pendingKey{t, today}
 			pending[key].addTo(&d)

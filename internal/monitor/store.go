@@ -211,7 +211,7 @@ func (b *Store) Add(d *Delta, now decision.Time) error {
 	d.Negatives.addTo(&day.Joined[0])
 	d.Positives.addTo(&day.Joined[1])
 	if Date(d.Day) >= b.first(l, DateOf(now), ArmDays) {
-		day.Arms = addArms(day.Arms, d.Arms)
+		day.Arms, day.Returns = addArms(day.Arms, d.Arms), day.Returns+d.Returns
 	}
 	if len(d.Scores) > 0 && l.takesReference(Date(d.Day)) {
 		d.Scores.addTo(&l.Reference)

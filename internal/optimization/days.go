@@ -18,6 +18,7 @@ type Doubt struct {
 	Behind        bool          // see daycheck.Doubt
 	From, To      decision.Date // both included
 	Leader, Rival Rates
+	Context       map[string]any // nil, or a factor and its level: the doubt is of these visitors alone
 }
 
 // Rates are those of a variant on the days of a doubt, and on the other days.
@@ -29,16 +30,40 @@ type Rates struct {
 // CheckDays compares each winner of a training with the other variants, day by day, in the contexts
 // in which it wins. It returns the clearest doubt, or nil.
 // Cost: O(days²) for each pair of a winner and a rival, of the days on which both were shown.
-func (p *Plan) CheckDays(trained *posterior.Trained, table *attribution.Table) (clearest *Doubt) {
-	duels, errors := p.duels(trained, table.Peers(p.Model == posterior.MAB)), 0.0
+func (p *Plan) CheckDays(trained *posterior.Trained, table *attribution.Table) *Doubt {
+	groups := table.Peers(p.Model == posterior.MAB)
+	if d := clearestDoubt(p.duels(trained, groups), 1, daycheck.Pair.Check); d != nil || p.Model == posterior.MAB {
+		return d
+	}
+	// A winner may fail for some visitors, such as on phones, and still be ahead over all.
+	for i, f := range p.Space.Context {
+		byLevel := make([][]attribution.Peers, len(f.Levels)+1)
+		for _, peers := range groups {
+			if level := p.Space.CellLevel(peers.Cell, i); len(peers.Variants) > 1 {
+				byLevel[level] = append(byLevel[level], peers)
+			}
+		}
+		for level, value := range f.Levels {
+			if d := clearestDoubt(p.duels(trained, byLevel[level]), 2*len(p.Space.Context)*len(f.Levels), daycheck.Pair.Behind); d != nil {
+				d.Context = map[string]any{f.Name: value}
+				return d
+			}
+		}
+	}
+	return nil
+}
+
+// clearestDoubt checks the duels as strictly as one of so many groups.
+func clearestDoubt(duels []*duel, groups int, check func(daycheck.Pair) (daycheck.Doubt, bool)) (clearest *Doubt) {
+	errors := 0.0
 	for _, x := range duels {
 		unit := x.unit()
 		if unit == 0 { // neither brought anything
 			continue
 		}
 		// An empty oldest day lets the leader be behind on all days, as the winner of an old training can be.
-		pair := daycheck.Pair{Leader: x.leader.scaled(unit), Rival: x.rival.scaled(unit), Rivals: len(duels), Shows: shows}
-		if d, found := pair.Check(); found && d.Errors > errors {
+		pair := daycheck.Pair{Leader: x.leader.scaled(unit), Rival: x.rival.scaled(unit), Rivals: groups * len(duels), Shows: shows}
+		if d, found := check(pair); found && d.Errors > errors {
 			last := len(x.leader.days) - 1
 			errors, clearest = d.Errors, &Doubt{
 				Behind: d.Behind, From: x.dates[min(d.End-1, last)], To: x.dates[d.First],

@@ -192,3 +192,21 @@ func TestDaysOfWinnersAgainstTheTruth(t *testing.T) {
 		}
 	}
 }
+
+// The winner has stopped working on one device. Over both it is still ahead.
+func TestAWinnerThatFailsInOneContext(t *testing.T) {
+	m := market{cmab: true, truth: func(v, device, day int) float64 {
+		if v == 1 && device == 1 && day >= 11 {
+			return 0
+		}
+		return rates(0.1, 0.3)(v, device, day)
+	}}
+	var seen seenDays
+	rng := rand.New(rand.NewPCG(15, 2))
+	for range *dayRuns {
+		m.run(t, rng, false, &seen)
+	}
+	if seen.doubtAtEnd < *dayRuns {
+		t.Errorf("got a doubt in %d of %d runs", seen.doubtAtEnd, *dayRuns)
+	}
+}

@@ -21,7 +21,9 @@ func (s *Experiments) checkDays(tenant string, x *catalogue.Experiment, r *exper
 		days = slices.DeleteFunc(days, func(d offers.TrialDay) bool { return d.Date <= incomplete })
 	}
 	r.CheckDays(days)
-	r.CheckValueDays(decision.DateOf(cmp.Or(x.EndedAt, at) - longest))
+	open := decision.DateOf(cmp.Or(x.EndedAt, at) - longest)
+	r.CheckValueDays(open)
+	r.CheckOrder(days, open)
 }
 
 // checkEarly withholds the verdicts that slow yeses could change. Where silence is recorded, all samples have waited for them.

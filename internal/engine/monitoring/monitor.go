@@ -117,9 +117,12 @@ func (t *ServedScores) Replicate(ctx context.Context, now decision.Time) {
 		return
 	}
 	deltas := t.recorder.Take(now)
-	if t.Level() < monitor.LevelFallbacks {
-		for i := range deltas {
+	for i := range deltas {
+		if t.Level() < monitor.LevelFallbacks {
 			deltas[i].Decisions, deltas[i].Degraded = 0, 0
+		}
+		if t.Level() < monitor.LevelReturns {
+			deltas[i].Returns = 0
 		}
 	}
 	for part := range slices.Chunk(deltas, deltasInParcel) {

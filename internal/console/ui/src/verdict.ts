@@ -167,6 +167,11 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
         others(mixed.filter((v: any) => v !== richer)) + (over ? "" : choose),
     };
   }
+  const nameOf = (variant: string): string => name(r.variants.find((v: any) => v.variant === variant));
+  if (won && r.orderWarning) {
+    const said = inDoubt(r.orderWarning, r.days ?? [], nameOf);
+    return { answer: said.answer, text: `${are([won, ...also])} better than the champion, but it is not known which challenger is best. ${said.text}${over ? "" : choose}`, decided: false, broken: isOpen(e), harmful: lost.length > 0 };
+  }
   if (won) {
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
@@ -197,7 +202,7 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
     };
   }
   if (turned.length) {
-    const w = turned[0].daysWarning, said = inDoubt(w, r.days ?? [], (variant) => name(r.variants.find((v: any) => v.variant === variant)));
+    const w = turned[0].daysWarning, said = inDoubt(w, r.days ?? [], nameOf);
     return { answer: said.answer, text: said.text + (over ? "" : " If this stays, start a new test.") + others(mixed), decided: false, broken: isOpen(e), harmful: lost.length > 0 };
   }
   if (doubted.length) {
@@ -277,7 +282,7 @@ export function doubtfulDays(o: any, results: any): { found: string; text: strin
   const when = w.from === w.to ? `on ${day(w.from)}` : `from ${day(w.from)} to ${day(w.to)}`, behind = w.reason === "leader_behind";
   const stale = o.summary?.exposures < visitsOf(results);
   return {
-    found: `${behind ? `${leader} leads, but is behind` : `${rival} had ${w.rival.rate ? "far fewer rewards" : "no reward"}`} ${when}`,
+    found: `${behind ? `${leader} leads, but is behind` : `${rival} had ${w.rival.rate ? "far fewer rewards" : "no reward"}`} ${when}${w.context ? ` for visitors with ${describe(w.context)}` : ""}`,
     text: `${results.winner.variant_number ? "Then" : "Where it is the winner,"} ${leader} had ${show(w.leader.rate)}, and ${rival} ${show(w.rival.rate)}.` +
       (behind ? "" : ` On the other days ${rival} had ${show(w.rival.other_rate)}, and they do not show that it is worse.`) +
       ` Check that both work and that their rewards arrive${stale ? ", and train again" : ""}.`,

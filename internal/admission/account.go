@@ -6,6 +6,8 @@ import "sync/atomic"
 type Account struct {
 	// Measured is what grows slowly enough to be measured once a second, such as the customers.
 	Measured atomic.Int64
+	// Scratch is what the tenant's largest computation takes while it runs. So much must stay free.
+	Scratch atomic.Int64
 
 	charged atomic.Int64
 	all     *atomic.Int64 // charged to all accounts

@@ -120,7 +120,10 @@ func (t *Tracker) Counts() int {
 	return n
 }
 
-// EventsOf returns how many of them are a visitor's.
+// Places returns how many pairs of a variant and a context have counts.
+func (t *Tracker) Places() int { return len(t.table.cells) }
+
+// EventsOf returns how many events are a visitor's.
 func (t *Tracker) EventsOf(visitor string) int {
 	if j := t.visitors[visitor]; j != nil {
 		return j.events()

@@ -58,6 +58,8 @@ type View struct {
 	Seen    uint64 // exposures recorded
 	Dropped uint64 // events for which there was no room
 	Events  int    // remembered
+	// Scratch estimates the bytes that its results or a training take while they are computed.
+	Scratch int
 }
 
 // NewLearned returns what an optimization knows at first.
@@ -68,7 +70,7 @@ func NewLearned(id string, plan *Plan) *Learned {
 // Publish returns the view of the present state.
 func (l *Learned) Publish() *View {
 	if l.view == nil {
-		l.view = &View{Trained: l.trained, Sticky: l.sticky, Arms: l.arms, Seen: l.seen, Dropped: l.dropped, Events: l.tracker.Events()}
+		l.view = &View{Trained: l.trained, Sticky: l.sticky, Arms: l.arms, Seen: l.seen, Dropped: l.dropped, Events: l.tracker.Events(), Scratch: 600 * l.tracker.Places()}
 	}
 	return l.view
 }

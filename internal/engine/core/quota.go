@@ -46,7 +46,7 @@ type Quota struct {
 // measure brings up to date what the accounts have besides models and optimizations. It returns
 // the sum of that, and how many accounts there are. Its cost does not depend on what models learned.
 func (q *Quota) measure() (sum int64, accounts int) {
-	m, bytes := q.machine, map[string]int64{}
+	m, bytes, scratch := q.machine, map[string]int64{}, map[string]int{}
 	m.RLock()
 	inExperiments, offers, trials := m.Catalogue.ExperimentTotals().ByTenant, m.Offers, m.Trials
 	tenants := m.Directory.Tenants()
@@ -57,6 +57,9 @@ func (q *Quota) measure() (sum int64, accounts int) {
 	for _, o := range m.Directory.Optimizations() { // its actor does not know these
 		if t, ok := tenants[o.TenantID]; ok {
 			bytes[t.Owner()] += int64(catalogue.TextBytes(o.Record().AllowedOrigins))
+			if view := o.Actor.Published().View; view != nil {
+				scratch[t.Owner()] = max(scratch[t.Owner()], view.Scratch)
+			}
 		}
 	}
 	for id, t := range tenants {
@@ -66,6 +69,7 @@ func (q *Quota) measure() (sum int64, accounts int) {
 	}
 	for owner, n := range bytes {
 		m.Shares.Account(owner).Measured.Store(n)
+		m.Shares.Account(owner).Scratch.Store(int64(scratch[owner]))
 		sum += n
 	}
 	return sum, len(bytes)
@@ -117,7 +121,8 @@ func (q *Quota) Left(tenant string) int64 {
 	if !ok {
 		return noQuota
 	}
-	own, free := q.machine.Shares.Account(t.Owner()).Bytes(), room-q.taken()
+	account := q.machine.Shares.Account(t.Owner())
+	own, free := account.Bytes(), room-q.taken()-account.Scratch.Load()
 	return max((quotaFactor*free-own)/(quotaFactor+1), q.least-own) // what it takes is not free any more
 }
 

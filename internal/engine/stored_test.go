@@ -123,3 +123,16 @@ func TestKeysDoNotFillANode(t *testing.T) {
 		t.Errorf("revoking it: %v", err)
 	}
 }
+
+func TestATenantLeavesRoomForItsResults(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, memoryByHand)
+	o := n.optimization(page("mab", 0))
+	n.serveVariant(o.ID, "v", 0)
+	n.Memory.Watch(n.Log)
+	n.Memory.Room.Store(1 << 30)
+	left := n.Memory.Left("t1")
+	if scratch := n.Machine.Shares.Account("t1").Scratch.Swap(0); n.Memory.Left("t1") <= left {
+		t.Errorf("%d bytes for results do not lower the quota", scratch)
+	}
+}

@@ -70,7 +70,7 @@ func NewLearned(id string, plan *Plan) *Learned {
 // Publish returns the view of the present state.
 func (l *Learned) Publish() *View {
 	if l.view == nil {
-		l.view = &View{Trained: l.trained, Sticky: l.sticky, Arms: l.arms, Seen: l.seen, Dropped: l.dropped, Events: l.tracker.Events(), Scratch: 600 * l.tracker.Places()}
+		l.view = &View{Trained: l.trained, Sticky: l.sticky, Arms: l.arms, Seen: l.seen, Dropped: l.dropped, Events: l.tracker.Events(), Scratch: 1200 * l.tracker.Places()}
 	}
 	return l.view
 }

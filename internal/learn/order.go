@@ -39,6 +39,9 @@ type Timeline struct {
 	Mix bool
 	// Memory bounds the bytes of the attributes that are held; 0: no bound.
 	Memory int
+	Part   TablePart
+	// Sorted is known after the Flush of a whole history.
+	Sorted SortedTable
 
 	held            held
 	isHeap          bool // held has been full
@@ -65,8 +68,16 @@ func (t *Timeline) Add(o *decision.Outcome) error {
 	if t.rows++; positive {
 		t.positives++
 	}
+	p := t.Part
+	inTable := p.Table != nil && t.rows <= p.Table.end.outcomes
+	if inTable && lotOf(o)%uint64(p.Of) != uint64(p.Part) || !inTable && p.Part < p.Of-1 {
+		return nil
+	}
 	h := heldOutcome{at: decidedAt(o, t.Window(o)), positive: positive, Outcome: o.Clone()}
+	t.Sorted.add(h)
 	switch {
+	case inTable:
+		return t.hold(h.mixedAt(math.MinInt64))
 	case !t.Mix:
 		return t.hold(h)
 	case o.Joined:
@@ -143,6 +154,7 @@ func (t *Timeline) Flush() (mixed int, err error) {
 	if err := t.endRequest(); err != nil {
 		return 0, err
 	}
+	t.Sorted.finish()
 	slices.SortFunc(t.held, heldOutcome.compare)
 	if t.Mix {
 		mixed = t.endOfBatches()

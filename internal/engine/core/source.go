@@ -45,6 +45,8 @@ type Source struct {
 	answers                  atomic.Int64 // labels of remembered decisions
 	mixed                    atomic.Int64 // rows up to the last batch of successes
 	ordered                  atomic.Int64 // see learn.Timeline.Ordered
+	sorted                   atomic.Pointer[learn.SortedTable]
+	parts                    int // in which that is mixed
 	pasts                    atomic.Pointer[learn.Pasts]
 	rejoined                 atomic.Pointer[map[decision.InteractionID]bool]
 	ties                     atomic.Pointer[learn.Ties]
@@ -76,6 +78,7 @@ func (s *Source) Describe(m *learn.Metrics) {
 	if s.open != nil && s.open.warning != "" {
 		m.Warnings = append(m.Warnings, s.open.warning)
 	}
+	m.Warnings = append(m.Warnings, s.sorted.Load().Warnings(s.Memory)...)
 	m.Warnings = append(m.Warnings, s.leaks.Load().Warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.offerName.Load().warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.contacts.Load().warnings(s.Spec)...)
@@ -88,8 +91,24 @@ func (s *Source) Describe(m *learn.Metrics) {
 	}
 }
 
+// MixSortedTable reports whether the last scan met a table that it could not mix. Later scans mix it.
+func (s *Source) MixSortedTable() bool {
+	s.parts = s.sorted.Load().Parts(s.Memory)
+	return s.parts > 0
+}
+
 // Scan implements learn.Source.
 func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) (err error) {
+	if s.parts == 0 {
+		return s.scanPart(ctx, learn.TablePart{}, f)
+	}
+	for part := 0; part < s.parts && err == nil; part++ {
+		err = s.scanPart(ctx, learn.TablePart{Table: s.sorted.Load(), Part: part, Of: s.parts}, f)
+	}
+	return err
+}
+
+func (s *Source) scanPart(ctx context.Context, part learn.TablePart, f func(*learn.Example) error) (err error) {
 	pasts, err := s.Pasts(ctx)
 	if err != nil {
 		return err
@@ -140,11 +159,13 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) (err er
 		return s.open.eachSilent(s.Through, isOpen, admitted)
 	}
 	var name offerName
-	defer s.offerName.Store(&name)
 	var dropped learn.Dropped
 	defer s.dropped.Store(&dropped)
 	var ties learn.Ties
-	defer s.ties.Store(&ties)
+	if part.Table == nil {
+		defer s.offerName.Store(&name)
+		defer s.ties.Store(&ties)
+	}
 	var leaks *learn.Leaks
 	if s.At != 0 && s.leaks.Load() == nil { // one whole scan is enough
 		leaks = learn.NewLeaks(s.Spec)
@@ -172,11 +193,14 @@ func (s *Source) Scan(ctx context.Context, f func(*learn.Example) error) (err er
 	if t, ok := types.Of(s.Spec.Type); s.At == 0 || s.AnyOrder || !ok || !t.Learns(s.Spec) {
 		return s.Spec.JoinImpressions(scan, impression, &dropped, example)
 	}
-	timeline := learn.Timeline{Spec: s.Spec, Window: window, Next: example, Mix: s.Spec.Type == decision.ContextualBandit, Memory: s.Memory}
+	timeline := learn.Timeline{Spec: s.Spec, Window: window, Next: example, Mix: s.Spec.Type == decision.ContextualBandit, Memory: s.Memory, Part: part}
 	if err := s.Spec.JoinImpressions(scan, impression, &dropped, timeline.Add); err != nil {
 		return err
 	}
 	mixed, err := timeline.Flush()
+	if sorted := timeline.Sorted; part.Table == nil && (timeline.Mix || s.Spec.Type == decision.OnlineLearner) {
+		s.sorted.Store(&sorted)
+	}
 	s.mixed.Store(int64(mixed))
 	s.ordered.Store(int64(timeline.Ordered()))
 	return err

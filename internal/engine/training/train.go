@@ -152,10 +152,14 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		return err
 	}
 	before := mr.Actor.Published().View
-	trained, err := s.trainer(spec.Type)(ctx, spec, data, learn.TrainOptions{
+	options := learn.TrainOptions{
 		Seed: through, Progress: j.Report, PlainSets: s.Level() < command.LevelSets, Memory: src.Memory,
 		Before: before, NoTerms: s.Level() < command.LevelTerms,
-	})
+	}
+	trained, err := s.trainer(spec.Type)(ctx, spec, data, options)
+	if err == nil && src.MixSortedTable() {
+		trained, err = s.trainer(spec.Type)(ctx, spec, data, options)
+	}
 	if err != nil {
 		return err
 	}

@@ -164,3 +164,21 @@ func TestARemovedNodeThatTookNoWrites(t *testing.T) {
 		t.Errorf("got the losses %v, want them from %v, when the node last took writes", got, before)
 	}
 }
+
+func TestARestartedNodeKnowsSinceWhenAnotherIsAway(t *testing.T) {
+	t.Parallel()
+	n, gone, _ := decidedAtAFollower(t)
+	id, before := gone.decisionID(), outcomes.NewAbsences(n.Outcomes)
+	before.Look(n.ctx, now())
+	gone.stop()
+	before.Look(n.ctx, now())
+	restarted, later := outcomes.NewAbsences(n.Outcomes), now()+2*learn.DefaultRewardWindow
+	restarted.Look(n.ctx, later)
+	if got := n.LossOf(gone.NodeID, later).Through; got > now() {
+		t.Errorf("its silence counts as recorded through %v, after its stop", got)
+	}
+	n.record(machine.OutcomeInput{Outcome: decision.Outcome{DecisionID: id, CustomerID: "c", Type: "accept"}})
+	if got := n.Outcomes.Lost.Load(); got != 0 {
+		t.Errorf("%d outcomes count as too late while their node is away", got)
+	}
+}

@@ -76,7 +76,7 @@ type Stats struct {
 	SilentDecisions uint64        `metric:"decisions_silent_total" help:"Decisions of this node that nobody answered, recorded as no_response."`
 	CountedSilence  uint64        `metric:"decisions_counted_silent_total" help:"Decisions of this node that models counted as negatives before their reward window ended."`
 	UnknownModels   uint64        `metric:"outcomes_unknown_model_total" help:"Outcomes, sent to this node, whose modelId is that of no model: they teach no family."`
-	LostDecisions   uint64        `metric:"decisions_lost_total" help:"Outcomes, sent to this node, of decisions that no node remembered: too late, not in the sample, or lost with their node."`
+	LostDecisions   uint64        `metric:"decisions_lost_total" help:"Outcomes, sent to this node, of decisions that no node remembered: too late, not in the sample, or lost with their node. Not those whose node did not answer."`
 	Answered        labels.Stats  // decisions whose outcomes are remembered, on every node
 
 	DecisionLog        decisionlog.Stats

@@ -53,6 +53,7 @@ const (
 	progressSize   = 9
 	rejoinedEnding = ".rejoined"
 	outageEnding   = ".outage"
+	absentEnding   = ".absent"
 	tenantsEnding  = ".tenants"
 	notYet         = math.MaxUint64 // Rejoined of a node that started without decisions, until it is set
 )
@@ -111,6 +112,23 @@ func (p *Progress) saveBehind(b behind) error {
 		return err
 	}
 	return durable.WriteFile(path, path+".new", form)
+}
+
+// Absent returns what SetAbsent stored last, also before a restart.
+func (p *Progress) Absent() (seen map[string]decision.Time) {
+	if b, err := os.ReadFile(p.path + absentEnding); err != nil || json.Unmarshal(b, &seen) != nil {
+		return nil
+	}
+	return seen
+}
+
+// SetAbsent stores when each of the nodes that do not answer was last seen.
+func (p *Progress) SetAbsent(seen map[string]decision.Time) error {
+	form, err := json.Marshal(seen)
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(p.path+absentEnding, p.path+absentEnding+".new", form)
 }
 
 // Reported reports whether the log has every loss of the node's decisions. After a restart that

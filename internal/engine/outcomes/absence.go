@@ -1,7 +1,9 @@
 package outcomes
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/praetor-engine/praetor/internal/command"
@@ -17,7 +19,8 @@ import (
 // when the old one is away. It belongs to one goroutine.
 type Absences struct {
 	outcomes *Outcomes
-	nodes    map[member]*presence // also those that were removed, until their loss is reported
+	nodes    map[member]*presence     // also those that were removed, until their loss is reported
+	stored   map[string]decision.Time // see pending.Progress.Absent
 }
 
 // member is a node with its data: an id can be removed and come back between two looks.
@@ -40,8 +43,10 @@ func patience(window decision.Time) decision.Time {
 	return max(window/16-timeToReport, core.MinAbsence)
 }
 
-// NewAbsences returns one that has seen no node yet.
-func NewAbsences(s *Outcomes) *Absences { return &Absences{s, map[member]*presence{}} }
+// NewAbsences returns one that knows only which nodes were away before the start.
+func NewAbsences(s *Outcomes) *Absences {
+	return &Absences{s, map[member]*presence{}, s.progress.Absent()}
+}
 
 // Look asks the other nodes whether they are there. The leader reports those that are away too long,
 // and the loss of those that were removed.
@@ -75,7 +80,7 @@ var AskPresence = string(pending.AppendQuestions([]byte{core.AskDecisions}, 0, "
 // ask notes which of the other members answer, and returns them all.
 func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 	s, present := a.outcomes, map[member]bool{}
-	status, seen := s.Node.Status(), map[string]decision.Time{}
+	status, seen, absent := s.Node.Status(), map[string]decision.Time{}, map[string]decision.Time{}
 	for _, m := range status.Members {
 		data := status.Marks[m.ID].Data
 		if m.ID == s.NodeID || !data.Known() {
@@ -85,10 +90,17 @@ func (a *Absences) ask(ctx context.Context, now decision.Time) map[member]bool {
 		present[node] = true
 		if _, err := s.Node.AskMember(ctx, m.ID, []byte(AskPresence)); err == nil {
 			a.nodes[node] = &presence{now, map[string]bool{}}
-		} else if a.nodes[node] == nil {
-			a.nodes[node] = &presence{seen: now}
+		} else {
+			key := node.id + "/" + node.data
+			if a.nodes[node] == nil {
+				a.nodes[node] = &presence{seen: min(cmp.Or(a.stored[key], now), now)}
+			}
+			absent[key] = a.nodes[node].seen
 		}
 		seen[m.ID] = a.nodes[node].seen
+	}
+	if !maps.Equal(absent, a.stored) && s.progress.SetAbsent(absent) == nil { // else at the next look
+		a.stored = absent
 	}
 	s.Looked(core.Presence{At: now, Seen: seen})
 	return present

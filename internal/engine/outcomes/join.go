@@ -20,6 +20,7 @@ type search struct {
 	pending.Question
 	outcome *decision.Outcome
 	best    pending.Match
+	away    bool // a node did not answer: it may join the outcome when it is back
 }
 
 // certain reports whether the decision is found, and no other node needs to be asked for one of
@@ -76,7 +77,7 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, w *core.Write, 
 		}
 		take(&elsewhere[i])
 		o := elsewhere[i].outcome
-		if o.Lost() {
+		if o.Lost() && !elsewhere[i].away {
 			s.Lost.Add(1)
 		}
 		if mark, ok := pending.MarkOf(o.DecisionID); ok && !o.Joined && (o.ModelID == "" || o.Family == "") && scope == nil {
@@ -257,6 +258,9 @@ func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, all []s
 			matches := s.askDecisions(ctx, t, member.ID, asked)
 			mu.Lock()
 			defer mu.Unlock()
+			for _, q := range asked[len(matches):] {
+				q.away = true
+			}
 			for i := range matches {
 				asked[i].Choose(&asked[i].best, &matches[i])
 			}

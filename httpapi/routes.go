@@ -89,7 +89,7 @@ func (s *Server) apiRoutes() []*route {
 		{method: put, path: webhooks + "/{id}", access: admin, class: ClassAdmin, write: true, handle: s.updateWebhook},
 		{method: remove, path: webhooks + "/{id}", access: admin, class: ClassAdmin, write: true, handle: s.deleteWebhook},
 		{method: post, path: webhooks + "/{id}/rotate-secret", access: admin, class: ClassAdmin, write: true, secret: true, handle: s.rotateSecret},
-		{method: post, path: webhooks + "/{id}/test", access: admin, class: ClassAdmin, handle: s.testWebhook},
+		{method: post, path: webhooks + "/{id}/test", access: admin, class: ClassAdmin, serial: true, handle: s.testWebhook},
 
 		{method: get, path: "/api/v1/outcome-types", access: viewer, class: ClassRead, handle: s.listOutcomeTypes},
 		{method: post, path: "/api/v1/outcome-types", access: editor, class: ClassWrite, write: true, handle: s.createOutcomeType},

@@ -80,3 +80,15 @@ func TestImportTakesALargeBody(t *testing.T) {
 		t.Errorf("the exported text has %d bytes, want the %d imported", len(got.body), len(text))
 	}
 }
+
+func TestAnImportBringsNothingLargeButItsState(t *testing.T) {
+	a := startAPI(t)
+	id := a.create(`{"key":"m","name":"m","modelType":"bayesian","metrics":{"note":"NOTE"}}`)
+	export := string(a.must(200, get, "/api/v1/algorithm-models/"+id+"/export", a.admin, "").body)
+	refused := func(status int, old, with string) {
+		a.must(status, post, "/api/v1/algorithm-models/import", a.admin, strings.Replace(export, old, with, 1))
+	}
+	refused(413, "NOTE", strings.Repeat("<", 2<<20))
+	refused(413, "NOTE", strings.Repeat("a", 8*a.cfg.MaxBody))
+	refused(400, `"versions":[]`, `"versions":[{"version":1,"reason":"train","modelType":"anything"}]`)
+}

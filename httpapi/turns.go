@@ -61,7 +61,7 @@ func newRebuildTurns() *turns {
 }
 
 func newSerialTurns() *turns {
-	return newTurns(math.MaxInt32, 1, rejectBusy, "this tenant's other erasures, undos of imports, or tests of a warehouse")
+	return newTurns(math.MaxInt32, 1, rejectBusy, "this tenant's other erasures, undos of imports, or tests of a warehouse or a webhook")
 }
 
 func newIngestTurns() *turns {

@@ -96,6 +96,7 @@ const (
 	ReasonStatus      = "endpoint_status"      // a status other than 2xx
 	ReasonAnswer      = "endpoint_answer"      // a body that cannot be used
 	ReasonOpen        = "endpoint_circuit"     // not called, after failures
+	ReasonBusy        = "endpoint_busy"        // not called, as too much waits for the tenant's endpoints
 	ReasonCancelled   = "endpoint_cancelled"   // the caller cancelled
 )
 

@@ -5,6 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -17,6 +20,7 @@ type Scorer struct {
 	client   *Client
 	breakers breakers
 	turns    turns
+	waiting  sync.Map // *atomic.Int64 by owner: the bytes of its queries
 	// Owner returns the tenant whose turns a tenant uses: that of a sandbox, else itself.
 	Owner func(tenant string) string
 }
@@ -87,6 +91,11 @@ const clampTolerance = 0.01
 // Score asks the endpoint. It always answers: whatever the endpoint does not say,
 // or not in time, or not in the configured shape, is the fallback score.
 func (s *Scorer) Score(ctx context.Context, c *external.Config, q *Query) Answer {
+	waiting, size := s.waitingOf(s.Owner(q.TenantID)), q.bytes()
+	defer waiting.Add(-size)
+	if all := waiting.Add(size); all > max(size, maxWaiting) {
+		return degraded(c, q, failure(ReasonBusy, "too many large requests wait for this tenant's endpoints", nil))
+	}
 	key := q.TenantID + "\x00" + q.ModelID + "\x00" + c.URL
 	b := s.breakers.acquire(key)
 	defer s.breakers.release(key, b)
@@ -107,6 +116,33 @@ func (s *Scorer) Score(ctx context.Context, c *external.Config, q *Query) Answer
 		outcome = Failed
 	}
 	return answer
+}
+
+// maxWaiting bounds the bytes of a tenant's queries. With nested attributes they are far larger than their requests.
+const maxWaiting = 16 << 20
+
+func (s *Scorer) waitingOf(owner string) *atomic.Int64 {
+	n, known := s.waiting.Load(owner)
+	if !known {
+		n, _ = s.waiting.LoadOrStore(strings.Clone(owner), new(atomic.Int64))
+	}
+	return n.(*atomic.Int64)
+}
+
+// bytes is about the size of the query as JSON, without escapes.
+func (q *Query) bytes() int64 {
+	n := 0
+	add := func(row decision.Row) {
+		for i := range row {
+			n += 16 + len(row[i].Name) + len(row[i].Text)
+		}
+	}
+	add(q.Attributes)
+	for _, c := range q.Candidates {
+		add(c.Attributes)
+		n += 40 + len(c.ID) + len(c.Name)
+	}
+	return int64(n)
 }
 
 // Forget drops what is known of a deleted model's endpoint.

@@ -366,3 +366,27 @@ func TestTenantsDoNotShareTheConnectionsToAHost(t *testing.T) {
 	close(release)
 	done.Wait()
 }
+
+func TestTheWaitingQueriesOfATenantAreBounded(t *testing.T) {
+	arrived, release := make(chan struct{}), make(chan struct{})
+	server := serve(t, "127.0.0.1:0", func(w http.ResponseWriter, r *http.Request) {
+		if r.ContentLength > maxWaiting {
+			close(arrived)
+			<-release
+		}
+		_, _ = io.Copy(io.Discard, r.Body)
+		_, _ = io.WriteString(w, `{"scores":[{"offerId":"a","score":0.2}]}`)
+	})
+	s, c, large, other := newScorer(t), config(t, server.URL, ""), query("a"), query("a")
+	c.Timeout, large.Candidates[0].Name, other.TenantID = time.Minute, strings.Repeat("x", maxWaiting), "other"
+	done := make(chan Answer)
+	go func() { done <- s.Score(t.Context(), c, large) }()
+	<-arrived
+	if own, others := s.Score(t.Context(), c, query("a")), s.Score(t.Context(), c, other); reason(own.Err) != ReasonBusy || others.Err != nil {
+		t.Errorf("got %v, and %v for another tenant", own.Err, others.Err)
+	}
+	close(release)
+	if first, next := <-done, s.Score(t.Context(), c, query("a")); first.Err != nil || next.Err != nil {
+		t.Errorf("afterwards: got %v and %v", first.Err, next.Err)
+	}
+}

@@ -53,6 +53,9 @@ func (c *Cursor) FreeTexts() { c.unquote = c.unquote[:0] }
 // TextBytes returns how much memory the cursor has for strings.
 func (c *Cursor) TextBytes() int { return cap(c.unquote) }
 
+// DropTexts uses the memory of the texts so far again. They are not valid any more.
+func (c *Cursor) DropTexts() { c.unquote = c.unquote[:0] }
+
 // Kind returns the first byte of the next value, which says its type, without consuming it.
 func (c *Cursor) Kind() byte { return c.b[c.i] }
 

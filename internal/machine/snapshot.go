@@ -95,7 +95,7 @@ func (m *Machine) Restore(src *snapshot.Source) error {
 	if err := state.RestoreHistory(m.History, src); err != nil {
 		return fmt.Errorf("engine: restore the history: %w", err)
 	}
-	if err := next.Restore(func(name string) (string, error) { return state.ReadNewSection(src, name) }); err != nil {
+	if err := next.RestoreFrom(src); err != nil {
 		return err
 	}
 	var arriving []uint32

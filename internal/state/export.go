@@ -67,7 +67,7 @@ const maxPieces = 1 << 20
 // the interactions after a position. dir is for files that it needs meanwhile.
 func ExportTenant(ctx context.Context, src *snapshot.Source, dir, id string, after uint64, onlyRows bool, write func(pieces []byte) error) (err error) {
 	s := New(monitor.NewStore())
-	if err := s.Restore(func(name string) (string, error) { return ReadNewSection(src, name) }); err != nil {
+	if err := s.RestoreFrom(src); err != nil {
 		return err
 	}
 	t, ok := s.Catalogue.Tenant(id)

@@ -8,8 +8,10 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"unsafe"
 
 	"github.com/praetor-engine/praetor/actors"
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/history"
 	"github.com/praetor-engine/praetor/internal/wire"
 	"github.com/praetor-engine/praetor/snapshot"
@@ -71,8 +73,27 @@ func ReadSection(src *snapshot.Source, name string) (string, error) {
 	return b.String(), nil
 }
 
-// ReadNewSection reads a section that snapshots of older builds do not have.
-func ReadNewSection(src *snapshot.Source, name string) (string, error) {
+// RestoreFrom is Restore of a snapshot. It maps the registry, whose JSON can be six times what it describes.
+func (s *State) RestoreFrom(src *snapshot.Source) (err error) {
+	registry, unmap := src.Map(Registry)
+	if registry != nil {
+		defer func() { err = errors.Join(err, unmap()) }()
+	}
+	return s.Restore(func(name string) (string, error) {
+		if name == Registry && registry != nil {
+			return unsafe.String(&registry[0], len(registry)), nil
+		}
+		return readNewSection(src, name)
+	})
+}
+
+// restoreCatalogue reads the registry without a copy. The catalogue neither changes the form nor points into it.
+func restoreCatalogue(form string) (*catalogue.Catalogue, error) {
+	return catalogue.Restore(unsafe.Slice(unsafe.StringData(form), len(form)))
+}
+
+// readNewSection reads a section that snapshots of older builds do not have.
+func readNewSection(src *snapshot.Source, name string) (string, error) {
 	s, err := ReadSection(src, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil

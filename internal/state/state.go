@@ -148,7 +148,7 @@ func (s *State) sections() []section {
 		{
 			name:    Registry,
 			capture: func() encoder { return s.Catalogue.Capture().Encode },
-			restore: func(form string) (err error) { s.Catalogue, err = catalogue.Restore([]byte(form)); return err },
+			restore: func(form string) (err error) { s.Catalogue, err = restoreCatalogue(form); return err },
 		},
 		{
 			name:    "experiments",

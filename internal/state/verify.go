@@ -30,7 +30,7 @@ func CheckModels(read func(section string) (string, error)) error {
 	if err != nil {
 		return err
 	}
-	c, err := catalogue.Restore([]byte(registry))
+	c, err := restoreCatalogue(registry)
 	if err != nil {
 		return fmt.Errorf("the registry cannot be loaded: %w", err)
 	}

@@ -34,6 +34,7 @@ func (d *decoder) value(v reflect.Value) error {
 	switch p, next := planOf(v.Type()), d.Kind(); {
 	case p.text && next == '"':
 		v.SetString(intern.Clone(d.Text()))
+		d.DropTexts()
 	case v.Type() == reflect.TypeFor[json.RawMessage]():
 		v.SetBytes(d.raw())
 	case !p.leaf && v.Kind() == reflect.Struct && next == '{':

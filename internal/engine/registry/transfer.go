@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -176,8 +177,8 @@ func (s *Registry) checkSettings(m *catalogue.Model, maxBody int) error {
 	if s.StateMemory > 0 {
 		most = min(most, max(int(s.StateMemory/cost), maxBody))
 	}
-	if size := catalogue.SettingsBytes(m); size > most {
-		return decision.Errorf(decision.KindTooLarge, "config, predictors and the other settings of the model have %d bytes, and this node takes %d; "+
+	if size := catalogue.SettingsBytes(m) + len(m.Metrics); size > most {
+		return decision.Errorf(decision.KindTooLarge, "config, predictors, metrics and the other settings of the model have %d bytes, and this node takes %d; "+
 			"make them smaller, or raise --max-body-bytes", size, most)
 	}
 	return nil
@@ -279,6 +280,10 @@ func (s *Registry) importExport(ctx context.Context, w core.Write, in Import) (*
 	if n := lengths.Model.MetricsHistory; n > catalogue.MaxMetricsHistory {
 		return nil, core.Receipt{}, decision.Invalid("metricsHistory", "must be at most %d, got %d", catalogue.MaxMetricsHistory, n)
 	}
+	const mostUnescaped = 1 << 20 // each takes six bytes in the log
+	if n := bytes.Count(in.Model, []byte("<")) + bytes.Count(in.Model, []byte(">")) + bytes.Count(in.Model, []byte("&")); n > mostUnescaped {
+		return nil, core.Receipt{}, decision.Errorf(decision.KindTooLarge, `the export has <, > or & %d times, and may have %d; write them as \u003c, \u003e and \u0026`, n, mostUnescaped)
+	}
 	var x Export
 	if err := json.Unmarshal(in.Model, &x); err != nil {
 		return nil, core.Receipt{}, modelconfig.JSONProblem("model", err)
@@ -291,6 +296,11 @@ func (s *Registry) importExport(ctx context.Context, w core.Write, in Import) (*
 	}
 	if err := s.checkSettings(catalogue.With(&x.Model, &in.Fields), in.MaxBody); err != nil {
 		return nil, core.Receipt{}, err
+	}
+	for _, v := range x.Versions {
+		if _, known := types.Of(v.ModelType); !known {
+			return nil, core.Receipt{}, decision.Invalid("versions", "version %d: want a type of model, got %.40q", v.Version.Version, string(v.ModelType))
+		}
 	}
 	c, err := s.imported(&x, in.Fields)
 	if err != nil {

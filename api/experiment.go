@@ -142,6 +142,8 @@ type VariantResult struct {
 	DegradedWarning bool `json:"degradedWarning,omitempty"`
 	// ExcessWarning says that a verdict is withheld, as its winner is behind with the Excess of both variants.
 	ExcessWarning bool `json:"excessWarning,omitempty"`
+	// RepeatWarning says that a verdict is withheld, as it rests on repeated yeses without a decision id.
+	RepeatWarning bool `json:"repeatWarning,omitempty"`
 	// SharedLearning is a warning with its remedy, for people. It is empty unless the variant is a
 	// bandit that also learns from a variant that can choose by data that the bandit does not see.
 	SharedLearning string `json:"sharedLearning,omitempty"`
@@ -259,6 +261,8 @@ func (v *VariantResult) verdict() string {
 		return "it or the champion was reset or replaced"
 	case v.DegradedWarning:
 		return "degraded decisions put it in doubt"
+	case v.RepeatWarning:
+		return "it rests on repeated yeses without a decisionId"
 	case v.ExcessWarning:
 		return "the most frequent customers reverse it"
 	case v.InDoubt():
@@ -364,6 +368,8 @@ type TrialFigures struct {
 	Rate      float64 `json:"rate"`
 	CILower   float64 `json:"ciLower"`
 	CIUpper   float64 `json:"ciUpper"`
+	// Repeated are positives without a decision, of customers who had said yes to the offer before, and never no.
+	Repeated uint64 `json:"repeated,omitempty"`
 }
 
 // TrialDay has the figures of the variants of a trial on one day.

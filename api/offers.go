@@ -15,6 +15,8 @@ type OfferFigures struct {
 	DesignEffect float64 `json:"designEffect"`
 	// Silent are the responses that nobody sent: decisions whose silence counts as a no.
 	Silent uint64 `json:"silent,omitempty"`
+	// Neutral are answers that are neither yes nor no, such as defer. They are no responses and no contacts.
+	Neutral uint64 `json:"neutral,omitempty"`
 	// Doubts is nil where no outcome puts the rate in doubt.
 	Doubts *OfferDoubts `json:"doubts,omitempty"`
 }

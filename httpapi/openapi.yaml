@@ -6803,6 +6803,7 @@ components:
         ciUpper: {type: number, format: double}
         designEffect: {type: number, format: double, description: "by how much customers who return raise the variance of the rate, at least 1; the interval is that of so many times fewer outcomes"}
         silent: {type: integer, format: int64, description: "the responses that nobody sent: decisions whose silence counts as a no. Absent where there are none"}
+        neutral: {type: integer, format: int64, description: "answers that are neither yes nor no, such as defer; they are no responses and no contacts"}
         doubts: {$ref: "#/components/schemas/OfferDoubts"}
     OfferDoubts:
       type: object
@@ -7299,6 +7300,7 @@ components:
         earlyUntil: {type: string, format: date-time, description: "present if yeses that are still to come could change the comparison with the champion, in a young experiment that ignores silence. `anytime` is then not conclusive. It is the latest time at which that ends; most verdicts come much sooner"}
         resetAt: {type: string, format: date-time, description: "when this variant's model, or the champion, was last reset, restored or replaced by hand, if most of that model's samples are of that day or before. `anytime` is then not conclusive, unless the experiment had ended; absent otherwise"}
         endpoint: {$ref: "#/components/schemas/EndpointDecisions"}
+        repeatWarning: {type: boolean, description: "true if a verdict is withheld, as it rests on repeated yeses without a decisionId"}
         excessWarning: {type: boolean, description: "true if a verdict is withheld, as its winner is behind where the most frequent customers count in full (see `excess`); absent otherwise"}
         degradedWarning: {type: boolean, description: "true if there is no verdict, and 1 % or more of the samples of this variant and the champion may be of degraded decisions. These could explain or hide a difference; absent otherwise"}
         sharedLearning: {type: string, description: "a warning with its remedy, if this variant is a thompson_bandit or epsilon_greedy that also learns from a variant that can choose by customer, or a contextual_bandit that learns from an external_endpoint, or a bandit that teaches one that explores less. It may look worse than it is alone, so autoPromote promotes no other variant; absent otherwise"}
@@ -7413,6 +7415,7 @@ components:
         variant: {type: string}
         samples: {type: integer, format: int64}
         positives: {type: integer, format: int64}
+        repeated: {type: integer, format: int64, description: "positives without a decisionId, of customers who had said yes to the offer before, and never no"}
         rate: {type: number, format: double}
         ciLower: {type: number, format: double, description: "Wilson's interval of 95 %, as if all outcomes of the day were independent"}
         ciUpper: {type: number, format: double}

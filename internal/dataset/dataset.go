@@ -254,7 +254,7 @@ func numeric(cells []string) bool {
 // noNumber reports whether a cell is a missing number, as R, pandas, spreadsheets and databases write it.
 func noNumber(cell string) bool {
 	switch cell {
-	case "", "NA", "N/A", "n/a", "#N/A", "NaN", "nan", "NULL", "null", "None", `\N`:
+	case "", "NA", "<NA>", "N/A", "n/a", "#N/A", "NaN", "nan", "NULL", "null", "None", `\N`:
 		return true
 	}
 	return false

@@ -104,6 +104,8 @@ func verdictHolds(h holds, r *Results, v *VariantResult) holds {
 		return h.and("reset", "it or the champion was reset, restored or replaced after most of its samples; start a new experiment")
 	case v.DegradedWarning:
 		return h.and("degraded", "degraded decisions of an endpoint could explain or hide a difference; repair the endpoint, then let the experiment run on or start a new one")
+	case v.RepeatWarning:
+		return h.and("undecided", "the difference rests on customers who said yes to one offer several times; send the decisionId with each outcome, and start a new experiment")
 	case v.ExcessWarning:
 		return h.and("heavy_customers", "the variant that leads is behind if the most frequent customers count in full; if they are no robots, decide by the results by day, which have them")
 	case v.InDoubt():

@@ -37,7 +37,7 @@ func (m *Machine) count(ctx *entryContext, t *tenantRuntime, o *decision.Outcome
 	m.Offers.Record(t.ID, o, impression, ctx.at, m.Catalogue.Settings().Level)
 	if catalogue.Labels(o) && o.Original == nil {
 		m.Catalogue.EachTrial(t.ID, o, func(experimentID, variant string) {
-			m.Trials.Answer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At), ctx.at, m.Catalogue.Settings().Level)
+			m.Trials.Answer(t.ID, experimentID, variant, o, ctx.at, m.Catalogue.Settings().Level)
 		})
 	}
 }
@@ -59,7 +59,7 @@ func (m *Machine) uncount(ctx *entryContext, t *tenantRuntime, o *decision.Outco
 	if answers {
 		m.Offers.Undo(t.ID, &silence, false, m.Catalogue.Settings().Level)
 		m.Catalogue.EachTrial(t.ID, &silence, func(experimentID, variant string) {
-			m.Trials.Unanswer(t.ID, experimentID, variant, false, decision.Time(silence.At))
+			m.Trials.Unanswer(t.ID, experimentID, variant, &silence)
 		})
 	}
 	mr, level := t.models[o.ModelID], m.Catalogue.Settings().Level

@@ -119,7 +119,7 @@ func (m *Machine) rejoin(ctx *entryContext, t *tenantRuntime, o *decision.Outcom
 		}
 		if o.InOutage && catalogue.Labels(&recorded) && o.ImportID == "" { // the undo of an import does this
 			m.Catalogue.EachTrial(t.ID, &recorded, func(experimentID, variant string) {
-				m.Trials.Unanswer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At))
+				m.Trials.Unanswer(t.ID, experimentID, variant, o)
 			})
 		}
 	} else if recorded.Family == "" {

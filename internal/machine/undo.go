@@ -49,7 +49,7 @@ func applyUndoImport(m *Machine, ctx *entryContext, tenant string, c command.Und
 		m.forgetKey(ctx, t, o)
 		if catalogue.Labels(o) && o.Original == nil && !o.InOutage {
 			counted.EachTrial(o, func(experimentID, variant string) {
-				m.Trials.Unanswer(t.ID, experimentID, variant, o.Class == decision.Positive, decision.Time(o.At))
+				m.Trials.Unanswer(t.ID, experimentID, variant, o)
 			})
 		}
 		for id, mr := range t.models {
@@ -134,7 +134,7 @@ func (m *Machine) reopen(ctx *entryContext, t *tenantRuntime, o *decision.Outcom
 	silence := o.Unanswered()
 	m.Offers.Record(t.ID, &silence, false, ctx.at, m.Catalogue.Settings().Level)
 	again := func(experimentID, variant string) {
-		m.Trials.Answer(t.ID, experimentID, variant, false, decision.Time(silence.At), ctx.at, m.Catalogue.Settings().Level)
+		m.Trials.Answer(t.ID, experimentID, variant, &silence, ctx.at, m.Catalogue.Settings().Level)
 	}
 	if o.Answered() { // another import brought the label, so this one may be in no experiment
 		m.Catalogue.EachTrial(t.ID, &silence, again)

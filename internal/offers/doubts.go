@@ -20,6 +20,9 @@ const levelAfterNo = 21
 // levelSilent is the level from which the silences among the responses are counted.
 const levelSilent = 22
 
+// levelRepeats is the level from which neutral answers are counted, and the repeated yeses of trials.
+const levelRepeats = 23
+
 // furtherYes reports whether the outcome is certainly a yes to another offer of a page than the one that was
 // answered first: the customer saw this offer and has never given it that answer.
 func furtherYes(o *decision.Outcome, level uint8) bool {
@@ -35,16 +38,19 @@ func follows(o *decision.Outcome, outcomeType string) bool {
 	return slices.ContainsFunc(o.Earlier, func(k decision.OutcomeKind) bool { return k.Type == outcomeType })
 }
 
-// doubts are api.OfferDoubts of one day, and its silences: an offer without them is in doubt next to one with many.
-type doubts struct{ repeatedPositives, uncountedPositives, repeatedImpressions, silent uint32 }
+// doubts are api.OfferDoubts of one day, its silences and its neutral answers. Offers that differ in these are hard to compare.
+type doubts struct{ repeatedPositives, uncountedPositives, repeatedImpressions, silent, neutral uint32 }
 
 // some reports whether there are api.OfferDoubts.
-func (d doubts) some() bool { return d != doubts{silent: d.silent} }
+func (d doubts) some() bool { return d != doubts{silent: d.silent, neutral: d.neutral} }
 
 func doubtsOf(o *decision.Outcome, impression bool, level uint8) (d doubts) {
 	positive, again := o.Class == decision.Positive, follows(o, o.Type)
 	if level >= levelSilent && o.Type == decision.NoResponse {
 		d.silent = countsOf(o, impression).Responses
+	}
+	if level >= levelRepeats && o.Class == decision.Neutral && !impression && len(o.Earlier) == 0 && o.Type != decision.NoResponse && o.Type != "not_presented" {
+		d.neutral = 1
 	}
 	if positive && o.DecisionID == "" && o.Before.Positives > 0 {
 		d.repeatedPositives = 1
@@ -61,7 +67,7 @@ func doubtsOf(o *decision.Outcome, impression bool, level uint8) (d doubts) {
 }
 
 func (d doubts) plus(o doubts) doubts {
-	return doubts{d.repeatedPositives + o.repeatedPositives, d.uncountedPositives + o.uncountedPositives, d.repeatedImpressions + o.repeatedImpressions, d.silent + o.silent}
+	return doubts{d.repeatedPositives + o.repeatedPositives, d.uncountedPositives + o.uncountedPositives, d.repeatedImpressions + o.repeatedImpressions, d.silent + o.silent, d.neutral + o.neutral}
 }
 
 // minus takes away what there is of o.
@@ -70,6 +76,7 @@ func (d doubts) minus(o doubts) doubts {
 	d.uncountedPositives -= min(d.uncountedPositives, o.uncountedPositives)
 	d.repeatedImpressions -= min(d.repeatedImpressions, o.repeatedImpressions)
 	d.silent -= min(d.silent, o.silent)
+	d.neutral -= min(d.neutral, o.neutral)
 	return d
 }
 
@@ -81,7 +88,7 @@ func (d doubts) append(b []byte) []byte {
 }
 
 func readDoubts(r *wire.Reader) doubts {
-	return doubts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint()), 0}
+	return doubts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint()), 0, 0}
 }
 
 // mixDoubts is the part of a day's doubts in the digest.
@@ -89,10 +96,11 @@ func (d *groupedDay) mixDoubts(place uint64) uint64 {
 	if d.doubts == (doubts{}) {
 		return 0
 	}
-	return mix(^place+uint64(d.doubts.silent)<<32, d.date, d.doubts.repeatedPositives, d.doubts.uncountedPositives, d.doubts.repeatedImpressions)
+	return mix(^place+uint64(d.doubts.silent)<<32+uint64(d.doubts.neutral), d.date, d.doubts.repeatedPositives, d.doubts.uncountedPositives, d.doubts.repeatedImpressions)
 }
 
 func (f *Figures) doubt(d doubts) {
+	f.Neutral += uint64(d.neutral)
 	if f.Silent += uint64(d.silent); !d.some() {
 		return
 	}

@@ -61,3 +61,28 @@ func TestSilencesAreCountedFromTheirLevel(t *testing.T) {
 		}
 	}
 }
+
+func TestNeutralAndRepeatedAnswersAreCountedFromTheirLevel(t *testing.T) {
+	deferred, again := outcome("a", "", "", "defer", decision.Neutral, start), outcome("a", "", "", "convert", decision.Positive, start)
+	again.Before.Positives, deferred.CustomerID = 1, "c"
+	for level, want := range map[uint8]uint64{levelRepeats - 1: 0, levelRepeats: 2} {
+		s := New()
+		for range 3 {
+			s.Record("t", deferred, false, start, level)
+			s.Answer("trials", "x", "a", again, start, level)
+		}
+		s.Record("t", again, false, start, level)
+		s.Undo("t", deferred, false, level)
+		s.Unanswer("trials", "x", "a", again)
+		restored, err := Restore(string(s.Capture().Append(nil)))
+		if err != nil || !bytes.Equal(restored.Digest(nil), s.Digest(nil)) {
+			t.Fatalf("level %d: another state after a restore, %v", level, err)
+		}
+		if got := restored.Report("t", Query{Days: 1}, start).Total; got.Neutral != want || got.Contacts != 1 {
+			t.Errorf("level %d: got %+v, want %d neutral answers and one contact", level, got, want)
+		}
+		if got := restored.Trial("trials", "x")[0].Variants[0]; got.Repeated != want || got.Samples != 2 {
+			t.Errorf("level %d: got %+v, want %d repeated of 2", level, got, want)
+		}
+	}
+}

@@ -18,6 +18,7 @@ type Figures struct {
 	Contacts    uint64 `json:"contacts"`          // see contacts.go
 	Awaited     uint64 `json:"awaited,omitempty"` // of the contacts, see delays.go
 	Silent      uint64 `json:"silent,omitempty"`  // of the responses
+	Neutral     uint64 `json:"neutral,omitempty"`
 	// Rate is positives per contact that is not awaited, null without one. CILower and CIUpper are
 	// its Wilson interval at 95 %, of DesignEffect times fewer independent ones.
 	Rate    *float64 `json:"rate"`

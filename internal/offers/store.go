@@ -192,19 +192,27 @@ func (s *Store) Record(tenantID string, o *decision.Outcome, impression bool, no
 }
 
 // Answer counts one answer to a variant of a trial, in a store of trials.
-func (s *Store) Answer(tenantID, trial, variant string, positive bool, at, now decision.Time, level uint8) {
-	s.count(tenantID, place{offer: trial, category: variant}, answerOf(positive, at), now, level)
+func (s *Store) Answer(tenantID, trial, variant string, o *decision.Outcome, now decision.Time, level uint8) {
+	e := answerOf(o)
+	if level < levelRepeats {
+		e.Impressions = 0
+	}
+	s.count(tenantID, place{offer: trial, category: variant}, e, now, level)
 }
 
 // Unanswer takes back that an answer counted.
-func (s *Store) Unanswer(tenantID, trial, variant string, positive bool, at decision.Time) {
-	s.uncount(tenantID, place{offer: trial, category: variant}, answerOf(positive, at))
+func (s *Store) Unanswer(tenantID, trial, variant string, o *decision.Outcome) {
+	s.uncount(tenantID, place{offer: trial, category: variant}, answerOf(o))
 }
 
-func answerOf(positive bool, at decision.Time) entry {
-	e := entry{Counts: Counts{Responses: 1}, date: decision.DateOf(at), group: noGroup}
-	if positive {
+// answerOf returns what an answer adds to a trial. Trials have no impressions: that count is TrialFigures.Repeated.
+func answerOf(o *decision.Outcome) entry {
+	e := entry{Counts: Counts{Responses: 1}, date: decision.DateOf(decision.Time(o.At)), group: noGroup}
+	if o.Class == decision.Positive {
 		e.Positives = 1
+		if o.DecisionID == "" && o.Before.Positives > 0 && o.Before.Negatives == 0 {
+			e.Impressions = 1
+		}
 	}
 	return e
 }

@@ -321,9 +321,9 @@ func BenchmarkRecord(b *testing.B) {
 func TestTrialDayWithoutAnswers(t *testing.T) {
 	const day = 24 * 60 * 60 * 1000
 	s := New()
-	s.Answer("t", "x", "a", false, 10*day, 10*day, Level)
-	s.Unanswer("t", "x", "a", false, 10*day)
-	s.Answer("t", "x", "a", true, 11*day, 11*day, Level)
+	s.Answer("t", "x", "a", &decision.Outcome{At: 10 * day}, 10*day, Level)
+	s.Unanswer("t", "x", "a", &decision.Outcome{At: 10 * day})
+	s.Answer("t", "x", "a", &decision.Outcome{At: 11 * day}, 11*day, Level)
 	if days := s.Trial("t", "x"); len(days) != 1 || days[0].Variants[0].Samples != 1 {
 		t.Errorf("got %+v, want one day", days)
 	}

@@ -39,10 +39,11 @@ func (s *Store) Trial(tenantID, trial string) []TrialDay {
 				at = len(days)
 				days = append(days, TrialDay{Date: d.date})
 			}
-			f := Figures{sum: noBasis.tally(d.Counts)}
+			f := Figures{sum: noBasis.tally(Counts{Responses: d.Responses, Positives: d.Positives})}
 			f.finish(1)
 			days[at].Variants = append(days[at].Variants, TrialFigures{
 				Variant: one.category, Samples: f.Responses, Positives: f.Positives, Rate: *f.Rate, CILower: f.CILower, CIUpper: f.CIUpper,
+				Repeated: uint64(d.Impressions),
 			})
 		}
 	}

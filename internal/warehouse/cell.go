@@ -54,7 +54,7 @@ func (c *Cell) empty() bool { return c.Type == Null || c.Type == Text && len(c.T
 
 // noID is empty for a column of ids. MySQL, R and others write these texts for null. As a level, NA may be a region.
 func (c *Cell) noID() bool {
-	return c.empty() || slices.ContainsFunc([]string{`\N`, "NA", "NULL", "null", "NaN", "nan", "None"}, c.is)
+	return c.empty() || slices.ContainsFunc([]string{`\N`, "NA", "<NA>", "N/A", "NULL", "null", "NaN", "nan", "None"}, c.is)
 }
 
 // appendText appends the value as text; times have none.

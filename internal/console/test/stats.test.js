@@ -515,3 +515,10 @@ test("an offer does not win because only the others count their silent customers
   };
   assert.deepEqual([winner(0), winner(0.4), winner(0, "phone")], [undefined, "C", "C"]);
 });
+
+test("an offer does not win because most of its customers defer", () => {
+  const report = tenant(generator(18), (id) => ({ web: [400, { A: 0.08, B: 0.16, C: 0.1 }[id]] })), all = report(7);
+  const b = leader(all, report(2)).winner;
+  b.neutral = 2 * b.responses;
+  assert.equal(leader(all, report(2)).rival.offerId, "C");
+});

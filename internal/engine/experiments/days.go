@@ -15,6 +15,7 @@ import (
 // the end of its reward window, so the first window has mostly yeses.
 func (s *Experiments) checkDays(tenant string, x *catalogue.Experiment, r *experiment.Results, at decision.Time) {
 	days := s.ResultsByDay(tenant, x.ID)
+	r.CheckRepeats(days)
 	longest, window := s.windows(tenant, x)
 	if window > 0 || r.CountedSince != 0 {
 		incomplete := decision.DateOf(max(x.StartedAt, decision.Time(r.CountedSince)) + window)

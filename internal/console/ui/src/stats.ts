@@ -273,7 +273,7 @@ export function merit(offer: Count, expectedShare: number): number {
   return (offer.positives + prior) / (expectedShare * contacts(offer) + prior);
 }
 
-export interface Offer extends Periods { offerId: string; categoryId?: string; days?: Count[]; silent?: number; doubts?: Doubts }
+export interface Offer extends Periods { offerId: string; categoryId?: string; days?: Count[]; silent?: number; neutral?: number; doubts?: Doubts }
 export interface Doubts { repeatedPositives: number; uncountedPositives: number; repeatedImpressions: number }
 /** The answers of a week. Days come newest first; `data` has the first hundred offers; `ofChannels` the reports of single channels. */
 export interface Week<T extends Offer> {
@@ -490,6 +490,7 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
   const corrections = [
     (o: T) => contacts(o) / Math.max(1, Math.min(o.responses, contacts(o)), contacts(o) - (o.doubts?.repeatedImpressions ?? 0)),
     (o: T) => contacts(o) / Math.max(1, contacts(o) - outage(o)),
+    (o: T) => contacts(o) / Math.max(1, contacts(o) + deferred(o)),
     (o: T) => (10 + o.positives + (o.doubts?.uncountedPositives ?? 0)) / (10 + o.positives), // ten more, as in merit
     (o: T) => Math.max(1 - (o.doubts?.repeatedPositives ?? 0) / (10 + o.positives), 0.5), // a click and its purchase; more are customers who return
   ];
@@ -498,3 +499,6 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
   const atMix = (o: T) => base.atMix(o)?.share ?? NaN, crossing = base.byChannel && ranked.find((o) => betterIn(o, winner).length > 0 && atMix(o) > atMix(winner));
   return crossing ? { rival: crossing, suits: winner } : { winner };
 }
+
+/** The neutral answers of customers who are in no rate: neither an impression nor their silence counts them. */
+export const deferred = (o: { impressions?: number; silent?: number; neutral?: number }): number => Math.max(0, (o.neutral ?? 0) - (o.impressions ?? 0) - (o.silent ?? 0));

@@ -195,6 +195,12 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
       text: `${degraded(r, names)} That could explain or hide a difference.${others(mixed)}${over ? "" : " Repair the endpoint, then let the test run on or start a new one."}`,
     };
   }
+  if (challengers.some((v: any) => v.repeatWarning)) {
+    return {
+      answer: "Not decided: the lead rests on repeated yeses", decided: false, broken: isOpen(e), harmful: lost.length > 0,
+      text: `Without a decision id, a click and its purchase count as two yeses.${others(mixed)} Have the decision id sent with each answer, then start a new test.`,
+    };
+  }
   if (challengers.some((v: any) => v.excessWarning)) {
     return {
       answer: "Not decided: the most frequent customers prefer the variant that is behind", decided: false, broken: isOpen(e), harmful: lost.length > 0,

@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -53,38 +54,44 @@ func (l *Log) erase(tenant, content, ending string) bool {
 	return true
 }
 
-// removal is what is to be erased: a customer's records, an import's outcomes, or what a list
+// removal is what is to be erased: a customer's records, the outcomes of imports, or what a list
 // has of a tenant.
 type removal struct {
-	customer         string
-	importID, before string
-	member           []byte // as AppendDecision and AppendOutcome write it
-	list             *erasure.List
-	tenant           string
-	now              func() decision.Time
+	customer string
+	imports  map[string]string // the interaction before which each was undone
+	member   []byte            // as AppendDecision and AppendOutcome write it
+	list     *erasure.List
+	tenant   string
+	now      func() decision.Time
 }
 
-// readRemovals reads files that erase made for a tenant. It joins the lists: each removal is a pass over all its files.
-func readRemovals(tenant string, paths []string, now func() decision.Time) (all []*removal, err error) {
+// readRemovals reads files that erase made for a tenant. It joins the lists, and the imports:
+// each removal is a pass over all its files. A request that cannot be read holds up no other.
+func readRemovals(tenant string, paths []string, now func() decision.Time) (all []*removal, unread error) {
 	var listed []erasure.Erasure
+	imports := map[string]string{}
 	for _, path := range paths {
 		content, err := os.ReadFile(path)
 		switch {
 		case errors.Is(err, fs.ErrNotExist): // asked for twice and done, or deleted with its tenant
 		case err != nil:
-			return nil, err
+			unread = err
 		case filepath.Ext(path) == endMissed:
 			list, err := erasure.Read(string(content))
 			if err != nil {
-				return nil, err
+				unread = fmt.Errorf("%s: %w", path, err)
+				continue
 			}
 			listed = append(listed, list.After(0)...)
 		case filepath.Ext(path) == endErase:
 			all = append(all, &removal{customer: string(content), member: jsontext.AppendString([]byte(`"customerId":`), string(content))})
 		default:
 			before, importID, _ := strings.Cut(string(content), "\n")
-			all = append(all, &removal{before: before, importID: importID, member: jsontext.AppendString([]byte(`"importId":`), importID)})
+			imports[importID] = max(imports[importID], before)
 		}
+	}
+	if len(imports) > 0 {
+		all = append(all, &removal{imports: imports, member: []byte(`"importId":`)})
 	}
 	slices.SortFunc(listed, func(a, b erasure.Erasure) int { return cmp.Or(cmp.Compare(a.Index, b.Index), cmp.Compare(a.At, b.At)) })
 	for part := range slices.Chunk(listed, erasure.Max) {
@@ -94,7 +101,7 @@ func readRemovals(tenant string, paths []string, now func() decision.Time) (all 
 		}
 		all = append(all, &removal{list: list, tenant: tenant, now: now})
 	}
-	return all, nil
+	return all, unread
 }
 
 // has reports whether a record is to be erased. The text of ids has their order.
@@ -102,10 +109,10 @@ func (e *removal) has(r *Record) bool {
 	if e.list != nil {
 		return listed(e.list, e.tenant, r, e.now)
 	}
-	if e.importID == "" {
+	if e.imports == nil {
 		return r.CustomerID == e.customer
 	}
-	return r.ImportID == e.importID && r.InteractionID < e.before
+	return r.ImportID != "" && r.InteractionID < e.imports[r.ImportID]
 }
 
 // hasLine is has of a record's line. A customer's id goes wherever a record has it.
@@ -131,45 +138,37 @@ func (f *files) eraseAll(all []string) {
 		byDir[filepath.Dir(path)] = append(byDir[filepath.Dir(path)], path)
 	}
 	for dir, paths := range byDir {
-		f.finishTenant(filepath.Base(dir))
-		f.erasures.Add(1)
-		f.later(func() {
-			defer f.erasures.Add(-1)
-			if len(paths) > 1 && f.eraseIn(dir, paths...) == nil {
-				return
-			}
-			for _, path := range paths { // one that is damaged holds up no other
-				if err := f.eraseIn(dir, path); err != nil {
-					f.mu.Lock()
-					f.warn(err)
-					f.erasing = append(f.erasing, path) // tried again
-					f.mu.Unlock()
-				}
+		tenant := filepath.Base(dir)
+		f.finishTenant(tenant)
+		f.mu.Lock()
+		b := f.enqueue(tenant, func() {
+			err := f.eraseIn(dir, paths)
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			f.backlogs[tenant].erasing = false
+			if err != nil {
+				f.warn(err)
+				f.failed = append(f.failed, paths...)
 			}
 		})
+		b.erasing = true
+		f.mu.Unlock()
 	}
 }
 
 // eraseIn carries out requests of the tenant with a directory.
-func (f *files) eraseIn(dir string, paths ...string) error {
+func (f *files) eraseIn(dir string, paths []string) error {
 	removals, err := readRemovals(filepath.Base(dir), paths, f.options.now)
-	if err != nil {
-		return err
-	}
 	f.mu.Lock()
 	complete := slices.DeleteFunc(slices.Clone(f.complete), func(c completeFile) bool { return filepath.Dir(c.path) != dir })
 	f.mu.Unlock()
 	for _, e := range removals {
 		for _, c := range complete {
-			size, err := rewriteWithout(c.path, e)
-			if errors.Is(err, fs.ErrNotExist) {
-				continue // deleted meanwhile
-			}
-			if err != nil {
-				return err
-			}
-			f.resize(c.path, size)
+			err = cmp.Or(err, f.inTurn(func() error { return f.rewrite(c.path, e) })) // a damaged file holds up no other
 		}
+	}
+	if err != nil {
+		return err
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -182,16 +181,25 @@ func (f *files) eraseIn(dir string, paths ...string) error {
 	return nil
 }
 
-// resize notes a complete file's new size.
-func (f *files) resize(path string, size int64) {
+// rewrite erases from a complete file, and notes its new size.
+func (f *files) rewrite(path string, e *removal) error {
+	size, err := rewriteWithout(path, e)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // deleted meanwhile
+	}
+	if err != nil {
+		return fmt.Errorf("erase from %s (delete the file if it is damaged): %w", path, err)
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for i := range f.complete {
 		if c := &f.complete[i]; c.path == path {
 			f.bytes += size - c.bytes
 			c.bytes = size
+			return nil
 		}
 	}
+	return os.RemoveAll(path) // it was shed meanwhile, and the new one took its name
 }
 
 // rewriteWithout replaces a complete file by one without the records that are to be

@@ -67,7 +67,7 @@ func TestEraseCustomerAgain(t *testing.T) {
 	customer := some("a").CustomerID
 	l.erase("acme", customer, endErase)
 	l.erase("acme", customer, endErase)
-	if err := l.files.eraseIn(filepath.Join(o.Dir, "acme"), l.files.erasing[0]); err != nil { // one that began earlier ends now
+	if err := l.files.eraseIn(filepath.Join(o.Dir, "acme"), l.files.erasing[:1]); err != nil { // one that began earlier ends now
 		t.Fatal(err)
 	}
 	l.Close()
@@ -180,7 +180,7 @@ func TestASlowErasureHoldsUpNoRecords(t *testing.T) {
 	l := mustOpen(t, o)
 	release := sync.OnceFunc(func() { close(end) })
 	defer release()
-	l.files.later(func() { <-end })
+	l.files.later("acme", func() { <-end })
 	l.Append("acme", NDJSON, AppendDecision(nil, some("a")))
 	l.Append("gone", NDJSON, AppendDecision(nil, some("b")))
 	for i, ask := range []func(){

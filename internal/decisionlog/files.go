@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -41,26 +40,58 @@ type files struct {
 	opened   string         // when, in the form of the files' names
 	dropping []dropping
 	erasing  []string // files that say what is to be erased
+	failed   []string // the same, to be tried again
+	retried  time.Time
 	figures  Stats
 	warned   time.Time
-	last     chan struct{} // is closed when the newest job of later has ended; nil: there was none
+	backlogs map[string]*backlog // of the tenants that have jobs
 
-	erasures atomic.Int32 // jobs that erase and have not ended
+	working chan struct{} // see inTurn
 }
 
-// later runs a job in the background, after all earlier ones.
-func (f *files) later(job func()) {
+// backlog is what waits to be done with a tenant's files.
+type backlog struct {
+	last    chan struct{} // is closed when the newest job has ended
+	bytes   int64         // of the files that are to be completed
+	erasing bool          // a job erases
+}
+
+// later runs a job in the background, after all earlier ones of the tenant.
+func (f *files) later(tenant string, job func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	before, done := f.last, make(chan struct{})
-	f.last = done
+	f.enqueue(tenant, job)
+}
+
+// enqueue is later with the lock held.
+func (f *files) enqueue(tenant string, job func()) *backlog {
+	b := f.backlogs[tenant]
+	if b == nil {
+		b = &backlog{}
+		f.backlogs[tenant] = b
+	}
+	before, done := b.last, make(chan struct{})
+	b.last = done
 	go func() {
 		defer close(done)
 		if before != nil {
 			<-before
 		}
 		job()
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if b.last == done {
+			delete(f.backlogs, tenant)
+		}
 	}()
+	return b
+}
+
+// inTurn works on one file. Tenants take turns, so all jobs together need one core, and memory for one file.
+func (f *files) inTurn(work func() error) error {
+	f.working <- struct{}{}
+	defer func() { <-f.working }()
+	return work()
 }
 
 // dropping is a tenant whose files are to be deleted.
@@ -88,13 +119,13 @@ type completeFile struct {
 	bytes int64
 }
 
-func (c completeFile) dir() string {
-	dir, _ := filepath.Split(c.path)
-	return dir
+func tenantOf(path string) string {
+	dir, _ := filepath.Split(path)
+	return filepath.Base(dir)
 }
 
 func newFiles(options *Options) *files {
-	return &files{options: options, growing: map[stream]*growing{}, opened: nameOf(time.Now())}
+	return &files{options: options, growing: map[stream]*growing{}, opened: nameOf(time.Now()), backlogs: map[string]*backlog{}, working: make(chan struct{}, 1)}
 }
 
 // write adds a record to its stream's file.
@@ -112,16 +143,23 @@ func (f *files) write(tenant string, format Format, record []byte) {
 // flush writes the buffers. A file that cannot be written is left as it is, and
 // the next record has a new one.
 func (f *files) flush() {
+	full := f.shed()
 	for key, g := range f.growing {
 		if len(g.buffer) == 0 {
 			continue
 		}
-		err := f.flushOne(key, g)
+		var err error
+		if key.tenant != full {
+			err = f.flushOne(key, g)
+		}
 		f.mu.Lock()
-		if err != nil {
+		switch {
+		case key.tenant == full:
+			f.figures.Dropped += g.records
+		case err != nil:
 			f.figures.Lost += g.records
 			f.warn(err)
-		} else {
+		default:
 			f.figures.Records += g.records
 			f.open += int64(len(g.buffer))
 		}
@@ -131,7 +169,6 @@ func (f *files) flush() {
 			f.finish(key, g)
 		}
 	}
-	f.shed()
 }
 
 func (f *files) flushOne(key stream, g *growing) error {
@@ -180,6 +217,9 @@ func (f *files) warn(err error) {
 	f.options.Log.Warn().Err(err).Uint64("lost", f.figures.Lost).Msg("decisions cannot be logged")
 }
 
+// retryInterval is how often an erasure that failed is tried again. Each try reads all files of its tenant.
+const retryInterval = time.Minute
+
 // requests are deleted tenants, and files that say what is to be erased.
 type requests struct {
 	dropping []dropping
@@ -187,15 +227,22 @@ type requests struct {
 }
 
 // dropped returns the requests that were noted since the last call. Unless they are urgent, erasures
-// wait for those that have begun: each job costs the tenant a new file.
+// wait for those of their tenant that have begun: each job costs it a new file.
 func (f *files) dropped(urgent bool) requests {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	all := requests{dropping: f.dropping}
 	f.dropping = nil
-	if urgent || f.erasures.Load() == 0 {
-		all.erasing, f.erasing = f.erasing, nil
+	if len(f.failed) > 0 && (urgent || time.Since(f.retried) >= retryInterval) {
+		f.erasing, f.failed, f.retried = append(f.erasing, f.failed...), nil, time.Now()
 	}
+	f.erasing = slices.DeleteFunc(f.erasing, func(path string) bool {
+		if b := f.backlogs[tenantOf(path)]; !urgent && b != nil && b.erasing {
+			return false
+		}
+		all.erasing = append(all.erasing, path)
+		return true
+	})
 	return all
 }
 
@@ -219,22 +266,31 @@ func (f *files) finish(key stream, g *growing) {
 	if g.file == nil {
 		return
 	}
-	f.later(func() {
-		err := errors.Join(g.file.Sync(), g.file.Close())
-		switch {
-		case g.bytes == 0: // the disk took nothing of it
-			err = errors.Join(err, os.Remove(g.path))
-		case err == nil:
-			err = f.completeOne(g.path)
-		}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	b := f.enqueue(key.tenant, func() {
+		err := f.inTurn(func() error { return f.close(g) })
 		f.mu.Lock()
 		f.open -= g.bytes
+		f.backlogs[key.tenant].bytes -= g.bytes
 		if err != nil {
 			f.warn(err)
 		}
 		f.mu.Unlock()
 		f.shed()
 	})
+	b.bytes += g.bytes
+}
+
+func (f *files) close(g *growing) error {
+	err := errors.Join(g.file.Sync(), g.file.Close())
+	switch {
+	case g.bytes == 0: // the disk took nothing of it
+		return errors.Join(err, os.Remove(g.path))
+	case err != nil:
+		return err
+	}
+	return f.completeOne(g.path)
 }
 
 func (f *files) finishTenant(tenant string) {
@@ -275,25 +331,43 @@ const nameTime = "20060102T150405.000"
 func nameOf(t time.Time) string { return t.UTC().Format(nameTime) }
 
 // shed deletes complete files while all together are too large: the oldest of the tenant that has the most.
-func (f *files) shed() {
+// If all its files still wait to be completed, it returns that tenant, which must not write more.
+func (f *files) shed() (full string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for len(f.complete) > 0 && f.bytes+f.open > f.options.TotalBytes {
-		sizes, most := map[string]int64{}, int64(0)
-		for _, c := range f.complete {
-			sizes[c.dir()] += c.bytes
-			most = max(most, sizes[c.dir()])
+	for f.bytes+f.open > f.options.TotalBytes {
+		largest := f.largest()
+		i := slices.IndexFunc(f.complete, func(c completeFile) bool { return tenantOf(c.path) == largest })
+		if i < 0 {
+			return largest
 		}
-		i := slices.IndexFunc(f.complete, func(c completeFile) bool { return sizes[c.dir()] == most })
 		oldest := f.complete[i]
 		if err := os.Remove(oldest.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			f.warn(err)
-			return
+			break
 		}
 		f.complete = slices.Delete(f.complete, i, i+1)
 		f.bytes -= oldest.bytes
 		f.figures.DeletedFiles++
 	}
+	return ""
+}
+
+// largest returns the tenant with the most bytes in files that grow no more. It is called with the lock.
+func (f *files) largest() (largest string) {
+	sizes := map[string]int64{}
+	add := func(tenant string, bytes int64) {
+		if sizes[tenant] += bytes; sizes[tenant] > sizes[largest] {
+			largest = tenant
+		}
+	}
+	for _, c := range f.complete {
+		add(tenantOf(c.path), c.bytes)
+	}
+	for tenant, b := range f.backlogs {
+		add(tenant, b.bytes)
+	}
+	return largest
 }
 
 // drop notes that a tenant's files are to be deleted, all that this process has begun and
@@ -311,7 +385,7 @@ func (f *files) dropNow(d dropping) {
 		return
 	}
 	f.finishTenant(d.tenant)
-	f.later(func() { f.remove(dir, d.before) })
+	f.later(d.tenant, func() { f.remove(dir, d.before) })
 }
 
 // remove deletes a tenant's complete files; see drop.
@@ -337,7 +411,18 @@ func (f *files) completeAll(done chan struct{}) {
 	for key, g := range f.growing {
 		f.finish(key, g)
 	}
-	f.later(func() { close(done) })
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	var jobs []chan struct{}
+	for _, b := range f.backlogs {
+		jobs = append(jobs, b.last)
+	}
+	go func() {
+		for _, job := range jobs {
+			<-job
+		}
+		close(done)
+	}()
 }
 
 func (f *files) stats() Stats {
@@ -359,14 +444,14 @@ func (f *files) recover() error {
 		return err
 	}
 	f.sort()
-	f.later(func() {
-		for _, path := range open {
-			if err := f.recoverOne(path); err != nil {
+	for _, path := range open {
+		f.later(tenantOf(path), func() {
+			if err := f.inTurn(func() error { return f.recoverOne(path) }); err != nil {
 				f.options.Log.Warn().Err(err).Str("file", path).Msg("a file of decisions that was left open cannot be completed; it stays as it is")
 			}
-		}
-		f.sort()
-	})
+			f.sort()
+		})
+	}
 	return nil
 }
 

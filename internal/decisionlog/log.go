@@ -89,7 +89,8 @@ type Log struct {
 	options Options
 
 	mu      sync.Mutex
-	queue   []byte // records: a tenant's length, a format's first letter, the record's length, tenant, record
+	queue   []byte         // records: a tenant's length, a format's first letter, the record's length, tenant, record
+	queued  map[string]int // its bytes, by tenant
 	closed  bool
 	dropped uint64
 
@@ -110,7 +111,7 @@ func Open(options Options) (*Log, error) {
 	if err := options.Validate(); err != nil {
 		return nil, err
 	}
-	l := &Log{options: options, opened: time.Now(), urgent: make(chan struct{}, 1), complete: make(chan chan struct{}), stop: make(chan struct{}), done: make(chan struct{})}
+	l := &Log{options: options, queued: map[string]int{}, opened: time.Now(), urgent: make(chan struct{}, 1), complete: make(chan chan struct{}), stop: make(chan struct{}), done: make(chan struct{})}
 	l.files = newFiles(&l.options)
 	if err := l.files.recover(); err != nil {
 		return nil, fmt.Errorf("decisionlog: %w", err)
@@ -129,11 +130,12 @@ func (l *Log) Append(tenant string, format Format, record []byte) bool {
 	size := entryHeader + len(tenant) + len(record)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.closed || len(record) > MaxRecord || len(tenant) > 255 || len(l.queue)+size > l.options.QueueBytes {
+	if l.closed || len(record) > MaxRecord || len(tenant) > 255 || len(l.queue)+size > l.room(tenant) {
 		l.dropped++
 		return false
 	}
 	before := len(l.queue)
+	l.queued[tenant] += size
 	l.queue = append(l.queue, byte(len(tenant)), format[0])
 	l.queue = binary.LittleEndian.AppendUint32(l.queue, uint32(len(record)))
 	l.queue = append(append(l.queue, tenant...), record...)
@@ -141,6 +143,15 @@ func (l *Log) Append(tenant string, format Format, record []byte) bool {
 		l.hurry()
 	}
 	return true
+}
+
+// room returns how long a tenant may make the queue. Its last eighth is for those who have little in it.
+func (l *Log) room(tenant string) int {
+	all := l.options.QueueBytes
+	if l.queued[tenant] > all/32 {
+		return all - all/8
+	}
+	return all
 }
 
 // hurry has the queue written now.
@@ -169,6 +180,7 @@ func (l *Log) run() {
 		l.mu.Lock()
 		full := l.queue
 		l.queue = spare[:0]
+		clear(l.queued)
 		l.mu.Unlock()
 		l.write(full)
 		l.files.turn(time.Now(), deleted)
@@ -226,7 +238,7 @@ func (l *Log) DropTenant(tenant string, before decision.Time) { l.files.drop(ten
 func (l *Log) Stats() Stats {
 	s := l.files.stats()
 	l.mu.Lock()
-	s.Dropped = l.dropped
+	s.Dropped += l.dropped
 	l.mu.Unlock()
 	return s
 }

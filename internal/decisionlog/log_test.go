@@ -169,9 +169,9 @@ func TestTheOldestFilesGo(t *testing.T) {
 	o.FileBytes, o.TotalBytes = 1, 8<<10
 	l := mustOpen(t, o)
 	all := ids(50)
-	for i, id := range all {
+	for _, id := range all {
 		l.Append("acme", NDJSON, AppendDecision(nil, some(id)))
-		eventually(t, "written", func() bool { return l.Stats().Records == uint64(i+1) && len(fileNames(t, o.Dir)) > 0 })
+		l.Complete()
 	}
 	l.Close()
 	s := l.Stats()
@@ -232,8 +232,11 @@ func TestWhatFindsNoRoomIsCounted(t *testing.T) {
 	for l.Append("acme", NDJSON, record) {
 		took++
 	}
-	if want := MaxRecord / (len(record) + len("acme") + entryHeader); took != want || l.Stats().Dropped != 1 {
+	if want := MaxRecord * 7 / 8 / (len(record) + len("acme") + entryHeader); took != want || l.Stats().Dropped != 1 {
 		t.Errorf("took %d records, want %d; %+v", took, want, l.Stats())
+	}
+	if !l.Append("quiet", NDJSON, record) {
+		t.Error("no room for another tenant")
 	}
 	if l.Append("acme", NDJSON, make([]byte, MaxRecord+1)) {
 		t.Error("took a record that is too large")

@@ -187,6 +187,10 @@ func convert(lines, done string) (err error) {
 	return os.Remove(lines)
 }
 
+// rowsPerByte bounds the rows that a file may claim. Equal rows take almost no room, but the
+// description of each group takes more than 200 bytes.
+const rowsPerByte = groupRows / 200
+
 // readParquet reads a file of rows. The library panics on files that are not what
 // they claim to be: such a panic is an error.
 func readParquet(in io.ReaderAt, size int64, f func(*Record) error) (read Read, err error) {
@@ -205,7 +209,7 @@ func readParquet(in io.ReaderAt, size int64, f func(*Record) error) (read Read, 
 	if _, ok := file.Schema().Lookup("type"); !ok {
 		return read, errors.New("it has no column type; use the files in <data>/decisions of the nodes, not those of the lake")
 	}
-	if n := file.NumRows(); n < 0 || n > size {
+	if n := file.NumRows(); n < 0 || n/rowsPerByte > size {
 		return read, fmt.Errorf("it claims %d rows in %d bytes", n, size)
 	}
 	rows := parquet.NewGenericReader[parquetRow](file)

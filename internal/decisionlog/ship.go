@@ -1,6 +1,7 @@
 package decisionlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -14,9 +15,13 @@ import (
 // that were shipped. Without it all are shipped again.
 const shippedName = "shipped"
 
+// ErrLater is what Ship's send returns for a file that must wait. It is no failure.
+var ErrLater = errors.New("the file is shipped later")
+
 // Ship calls send with every complete file that it has not taken yet, by tenant and name, and
 // with what reads its records. A file that send took may come again, after a crash or when
-// something was erased from it meanwhile; it has the same name then.
+// something was erased from it meanwhile; it has the same name then. A file that cannot be read
+// holds up no other.
 func (l *Log) Ship(ctx context.Context, send func(tenant, name string, read func(func(*Record) error) error) error) error {
 	list := filepath.Join(l.options.Dir, shippedName)
 	content, err := os.ReadFile(list)
@@ -25,16 +30,24 @@ func (l *Log) Ship(ctx context.Context, send func(tenant, name string, read func
 	}
 	there := l.files.completeFiles()
 	shipped := slices.DeleteFunc(strings.Fields(string(content)), func(path string) bool { return !slices.Contains(there, path) })
+	var damaged error
 	for _, path := range there {
 		if slices.Contains(shipped, path) || l.erasingIn(path) {
 			continue
 		}
 		full := filepath.Join(l.options.Dir, path)
 		name, _, _ := strings.Cut(filepath.Base(path), "."+string(formatOf(path)))
-		if err := send(filepath.Dir(path), name, func(f func(*Record) error) error { _, err := readFile(ctx, full, f); return err }); err != nil {
+		var unread error
+		err := send(filepath.Dir(path), name, func(f func(*Record) error) error { _, unread = readFile(ctx, full, f); return unread })
+		switch {
+		case errors.Is(err, ErrLater), errors.Is(unread, fs.ErrNotExist): // complete files may be moved away
+			continue
+		case unread != nil && ctx.Err() == nil:
+			damaged = cmp.Or(damaged, unread)
+			continue
+		case err != nil:
 			return err
-		}
-		if l.erasingIn(path) {
+		case l.erasingIn(path):
 			continue // it may have had what is to be erased
 		}
 		shipped = append(shipped, path)
@@ -42,7 +55,7 @@ func (l *Log) Ship(ctx context.Context, send func(tenant, name string, read func
 			return err
 		}
 	}
-	return nil
+	return damaged
 }
 
 func formatOf(path string) Format { return Format(strings.TrimPrefix(filepath.Ext(path), ".")) }

@@ -484,3 +484,30 @@ func TestLakeWritesManyDaysInTurns(t *testing.T) {
 		t.Errorf("the lake has %d rows, and the history %d", len(got), len(n.history()))
 	}
 }
+
+// Its steady time is ahead for ever. When the same wrong clock comes back, that is no step.
+func TestLakeOfAClusterThatBeganAhead(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	ahead := func() time.Time { return time.Now().AddDate(0, 0, 60) }
+	n := fresh(t, func(c *Config) { c.Cluster.Clock = ahead })
+	config := lakes.DefaultConfig()
+	config.Location, config.Limits.Rows, config.Days = dir, 40, 30
+	store, err := lakes.Open(&config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	lead := func(clock time.Time) {
+		lakes.NewWriter(lakes.New(n.Core, config, store, nil, 1)).Look(n.ctx, clock)
+	}
+	all := mixed(80)
+	for i := range all {
+		all[i].At = int64(now())
+	}
+	n.record(all...)
+	lead(time.Now())
+	lead(ahead())
+	if ids, _ := inLake(t, dir, n.tenant); len(ids) != 80 {
+		t.Errorf("the lake has %d interactions, want all 80", len(ids))
+	}
+}

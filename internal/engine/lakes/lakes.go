@@ -128,6 +128,8 @@ type marker struct {
 	Format int    `json:"format"`
 	// Days is the Config.Days that is in force.
 	Days int `json:"days,omitempty"`
+	// Behind is that of the calendar by which days expire.
+	Behind int64 `json:"behind,omitempty"`
 	// Cluster is the id of the cluster whose history the complete files have. A restored one has another.
 	Cluster string `json:"cluster,omitempty"`
 	// Removed is the sequence of the newest removal that was begun, RemovedAt its time if that is known.
@@ -195,8 +197,6 @@ func (l *Lakes) check(ctx context.Context) (*marker, error) {
 	return m, nil
 }
 
-var errMoving = errors.New("its move is not finished")
-
 // ShipDecisions writes the decisions that this node logged.
 func (l *Lakes) ShipDecisions(ctx context.Context) {
 	if l.store == nil || l.state().ID == "" || l.Ready() != nil {
@@ -213,18 +213,18 @@ func (l *Lakes) ShipDecisions(ctx context.Context) {
 			}
 			checked = true
 		}
-		if _, err := l.Machine.Directory.Tenant(tenant); err != nil || l.state().Leaving(tenant) {
+		if _, err := l.Machine.Directory.Tenant(tenant); err != nil {
 			return nil // deleted, and its files will be
 		}
-		if l.Machine.Directory.Tenants()[tenant].Place == catalogue.Entering {
-			return fmt.Errorf("tenant %s: %w", tenant, errMoving) // see Writer.write
+		if l.state().Leaving(tenant) || l.Machine.Directory.Tenants()[tenant].Place == catalogue.Entering {
+			return decisionlog.ErrLater // see Writer.write
 		}
 		rows, err := lakefile.WriteDecisions(ctx, l.store, tenant, name, read)
 		l.rows.Add(uint64(rows))
 		return err
 	})
 	if !errors.Is(err, errUnmarked) {
-		l.unshipped.Store(err != nil && !errors.Is(err, errMoving))
+		l.unshipped.Store(err != nil)
 		l.note(ctx, err, "decisions cannot be written into the lake; trying again")
 	}
 }

@@ -81,7 +81,7 @@ func (w *Writer) noteResult(ctx context.Context, tenant string, err error, now t
 // idle does what waits while sweeps are due: old days, the comparison, and new attempts.
 func (w *Writer) idle(ctx context.Context, now time.Time) {
 	if !w.failed[oldDays] {
-		w.noteResult(ctx, oldDays, w.expire(ctx), now)
+		w.noteResult(ctx, oldDays, w.expire(ctx, now), now)
 	}
 	if !w.failed[comparison] {
 		w.noteResult(ctx, comparison, w.compare(ctx, now), now)
@@ -145,7 +145,10 @@ func (a *ages) waited(r *lake.Removal, now time.Time, d time.Duration) bool {
 }
 
 // expire deletes once a day what is older than the lake is to have it.
-func (w *Writer) expire(ctx context.Context) error {
+func (w *Writer) expire(ctx context.Context, now time.Time) error {
+	if err := w.noteBehind(ctx, now); err != nil {
+		return err
+	}
 	today := w.dates.today(w.Node.LogTime())
 	if w.expired == today {
 		return nil
@@ -165,6 +168,31 @@ func (w *Writer) expire(ctx context.Context) error {
 		w.Log.Info().Stringer("before", before).Msg("the old days of the lake are deleted")
 	}
 	w.expired = today
+	return nil
+}
+
+// noteBehind gives the calendar what earlier leaders saw, and notes its changes for later ones.
+func (w *Writer) noteBehind(ctx context.Context, now time.Time) error {
+	c := &w.dates
+	at, steady := w.Node.LogTime()
+	c.see(at, steady, now.UnixMilli())
+	if c.loaded && c.behind == c.noted {
+		return nil
+	}
+	m, err := w.check(ctx)
+	if err != nil {
+		return err
+	}
+	if !c.loaded {
+		c.behind = max(c.behind, m.Behind)
+	}
+	if m.Behind != c.behind {
+		m.Behind = c.behind
+		if err := w.writeMarker(ctx, m); err != nil {
+			return err
+		}
+	}
+	c.loaded, c.noted = true, c.behind
 	return nil
 }
 
@@ -209,14 +237,36 @@ const timeToTrust = 3 * 24 * 60 * 60 * 1000
 
 // calendar gives the date by which files expire. A step of the log's time may be a standstill, or a clock
 // that is wrong. So the steps count only when a leader has seen no new one for timeToTrust.
-type calendar struct{ steps, since int64 }
+//
+// Steady time is wrong too if the cluster began with a clock that was ahead. So until then the earliest
+// of all clocks counts.
+type calendar struct {
+	steps, since int64
+	behind       int64 // the most hours that a clock was behind the steady time, since the last trusted one
+	noted        int64 // behind, as the marker has it
+	loaded       bool  // the marker was read
+}
 
-func (c *calendar) today(at, steady int64) decision.Date {
+const hour = 60 * 60 * 1000
+
+// see takes the times of the log and the leader's clock.
+func (c *calendar) see(at, steady, wall int64) {
+	if c.trusts(at, steady) {
+		c.behind = 0
+	}
+	c.behind = max(c.behind, (steady-min(at, wall)+hour/2)/hour)
+}
+
+func (c *calendar) trusts(at, steady int64) bool {
 	if c.since == 0 || at-steady != c.steps {
 		c.steps, c.since = at-steady, steady
 	}
-	if steady-c.since < timeToTrust {
-		at = min(at, steady)
+	return steady-c.since >= timeToTrust
+}
+
+func (c *calendar) today(at, steady int64) decision.Date {
+	if !c.trusts(at, steady) {
+		at = min(at, steady-c.behind*hour)
 	}
 	return decision.DateOf(decision.Time(at))
 }

@@ -21,7 +21,11 @@ func TestAStepCountsForExpiryAfterThreeDays(t *testing.T) {
 		{"after a standstill", 40, 10, 10},
 		{"three days later", 43, 13, 43},
 		{"a clock that is behind", 1, 14, 1},
+		{"it is right again, or ahead", 45, 15, 2},
+		{"three days later", 48, 18, 48},
+		{"the clock that was behind is forgotten", 49, 18, 18},
 	} {
+		c.see((first+look.at)*day, (first+look.steady)*day, (first+look.at)*day)
 		if got := c.today((first+look.at)*day, (first+look.steady)*day) - first; got != decision.Date(look.want) {
 			t.Errorf("%s: got day %d, want %d", look.name, got, look.want)
 		}

@@ -148,6 +148,16 @@ groups:
           summary: "The cluster has no backup"
           runbook: docs/runbook.md#praetorbackupfails
 
+      # The first backup of an empty cluster ends PraetorBackupMissing at once.
+      - alert: PraetorBackupsOfAnotherCluster
+        expr: |
+          max by (job, namespace) (praetor_backups_foreign)
+            > max by (job, namespace) (max_over_time(praetor_backups_foreign[7d] offset 6h))
+        labels: {severity: critical}
+        annotations:
+          summary: "The backups are of another cluster now. Did this one begin empty?"
+          runbook: docs/runbook.md#praetorbackupsofanothercluster
+
       - alert: PraetorLakeLags
         expr: max(praetor_lake_lag_seconds) > 3600
         labels: {severity: warning}

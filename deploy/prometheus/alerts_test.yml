@@ -212,6 +212,24 @@ tests:
               summary: The cluster has no backup
               runbook: docs/runbook.md#praetorbackupfails
 
+  - name: a node begins empty on a new volume
+    interval: 1m
+    input_series:
+      - series: 'praetor_backups_foreign{job="praetor", instance="n1"}'
+        values: '2x400 0 2x18 5x400'
+    alert_rule_test:
+      - eval_time: 410m # after a restart
+        alertname: PraetorBackupsOfAnotherCluster
+      - eval_time: 425m
+        alertname: PraetorBackupsOfAnotherCluster
+        exp_alerts:
+          - exp_labels: {severity: critical, job: praetor}
+            exp_annotations:
+              summary: The backups are of another cluster now. Did this one begin empty?
+              runbook: docs/runbook.md#praetorbackupsofanothercluster
+      - eval_time: 800m
+        alertname: PraetorBackupsOfAnotherCluster
+
   - name: a webhook answers 410
     interval: 1m
     input_series:

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -297,4 +298,20 @@ func TestATenantHasOnlyItsShareOfTheBatchStreams(t *testing.T) {
 	for range 2 { // each gives its place back
 		waitFor(t, func() bool { return stream() == 200 })
 	}
+}
+
+func TestCostlyBatchesGoOnInTurns(t *testing.T) {
+	a := startAPI(t)
+	a.must(201, post, "/api/v1/algorithm-models/import", a.admin, chains("m", 200, 200))
+	batch := func(n int) func() int {
+		body := `{"rows":[` + numbered(n, `{"customerId":"c%d"}`) + `]}`
+		return func() int {
+			r := a.testServer.do(post, "/api/v1/algorithm-models/m/score-batch", a.service, body)
+			if got := strings.Count(string(r.body), `"index"`); r.status == 200 && (got != n || !json.Valid(r.body)) {
+				t.Errorf("got %d results, want %d in valid JSON", got, n)
+			}
+			return r.status
+		}
+	}
+	a.wantTurn(t, batch(500), batch(3000))
 }

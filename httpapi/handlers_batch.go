@@ -90,27 +90,52 @@ func (rq *request) batchRows(batch *scoring.Batch, refusal error) (count int, _ 
 	if !rq.enterArray() {
 		return 0, refusal
 	}
-	now := rq.server.decisionTime()
-	for rq.nextItem(maxBatchRows) {
-		rq.batchRow()
-		if refusal == nil && count > 0 {
-			refusal = rq.checkBatchTime(count)
+	run := batchRun{batch: batch, at: rq.server.decisionTime(), refusal: refusal}
+	rq.scorePart(&run, false)
+	for !run.ended { // a batch that takes long goes on in turns
+		if err := rq.inLargeTurn(func(rq *request) error { rq.scorePart(&run, true); return nil }); err != nil {
+			run.refusal = err
+			rq.scorePart(&run, false)
 		}
-		if refusal == nil && !rq.failed {
-			if count > 0 {
-				rq.results = append(rq.results, ',')
-			}
-			rq.results, refusal = rq.appendBatchScore(rq.results, batch, count, now)
-		}
-		count++
-		// What the row took is free for the next one.
-		rq.rows, rq.names = rq.rows[:0], rq.names[:0]
-		rq.FreeTexts()
 	}
+	count, refusal = run.count, run.refusal
 	if count == 0 && !rq.failed {
 		rq.wrongf("must have 1 to %d items, got 0", maxBatchRows)
 	}
 	return count, refusal
+}
+
+// batchRun is how far the rows of a batch are read. After a refusal they are only checked.
+type batchRun struct {
+	batch   *scoring.Batch
+	at      engine.Moment
+	count   int
+	refusal error
+	ended   bool
+}
+
+// scorePart reads and scores rows, until they end or have taken long.
+func (rq *request) scorePart(r *batchRun, hasTurn bool) {
+	for rq.nextItem(maxBatchRows) {
+		rq.batchRow()
+		if r.refusal == nil && r.count > 0 {
+			r.refusal = rq.checkBatchTime(r.count)
+		}
+		if r.refusal == nil && !rq.failed {
+			if r.count > 0 {
+				rq.results = append(rq.results, ',')
+			}
+			rq.results, r.refusal = rq.appendBatchScore(rq.results, r.batch, r.count, r.at, hasTurn)
+		}
+		r.count++
+		// What the row took is free for the next one.
+		rq.rows, rq.names = rq.rows[:0], rq.names[:0]
+		rq.FreeTexts()
+		if r.refusal == nil && r.batch.EndPart() {
+			return
+		}
+	}
+	r.ended = true
 }
 
 // checkBatchTime ends a batch whose time is over, after so many rows. Nothing else would: the
@@ -140,9 +165,9 @@ func (rq *request) batchRow() {
 }
 
 // appendBatchScore scores the row in the score memory, at a time, appends its result and counts the
-// results. Many arms of a bandit, and a costly explanation, take a turn.
-func (rq *request) appendBatchScore(dst []byte, batch *scoring.Batch, index int, at engine.Moment) ([]byte, error) {
-	if !batch.Large(&rq.score.request, keepBytes) {
+// results. Many arms of a bandit, and a costly score, take a turn.
+func (rq *request) appendBatchScore(dst []byte, batch *scoring.Batch, index int, at engine.Moment, hasTurn bool) ([]byte, error) {
+	if hasTurn || !batch.Large(&rq.score.request, keepBytes) {
 		dst = rq.appendRowScore(dst, batch, index, at)
 		return dst, rq.reserveResults(dst)
 	}
@@ -254,7 +279,7 @@ func (b *batchStream) line() {
 		b.fail(err)
 		return
 	}
-	out, err := rq.appendBatchScore(b.out, &b.batch, b.index, rq.server.decisionTime())
+	out, err := rq.appendBatchScore(b.out, &b.batch, b.index, rq.server.decisionTime(), false)
 	if err != nil { // the stream would keep the buffer
 		b.ended = true
 		b.fail(err)

@@ -119,6 +119,7 @@ func (d *decoder) origins() []string {
 func (rq *request) optimizationPatch() (c *optimization.Patch, fixed map[string]any, err error) {
 	c, fixed = &optimization.Patch{}, map[string]any{}
 	d := &rq.decoder
+	origins := func() []string { return append([]string{}, d.origins()...) } // the log would read nil as "no change"
 	err = rq.form(fields{
 		"model_type":            d.unlessNull(func() { fixed["model_type"] = d.name() }),
 		"excluded_combinations": d.unlessNull(func() { fixed["excluded_combinations"] = items(d, maxReadExcluded, rq.combination) }),
@@ -131,7 +132,7 @@ func (rq *request) optimizationPatch() (c *optimization.Patch, fixed map[string]
 		"status":             given(&c.Status, oneOf(d, optimization.Live, optimization.Completed, optimization.Archived)),
 		"holdout_percentage": given(&c.HoldoutPercentage, d.holdout),
 		"public_serve":       given(&c.PublicServe, d.boolean),
-		"allowed_origins":    d.unlessNull(given(&c.AllowedOrigins, d.origins)),
+		"allowed_origins":    d.unlessNull(given(&c.AllowedOrigins, origins)),
 		"auto_train": func() {
 			if !d.null() {
 				c.AutoTrain = d.autoTrain()

@@ -766,6 +766,11 @@ func TestWebPage(t *testing.T) {
 		t.Errorf("a site that is not permitted: %d, %v", r.status, r.header)
 	}
 	a.must(400, patch, one, a.editor, `{"allowed_origins":["https://shop.example/"]}`).failureV2(t)
+	a.must(200, patch, one, a.editor, `{"allowed_origins":["*"]}`)
+	a.must(200, patch, one, a.editor, `{"allowed_origins":[]}`)
+	if r := ask("OPTIONS", one+"/serve", shop, ""); permitted(r) != "" {
+		t.Errorf("after the list was emptied: %d, %v", r.status, r.header)
+	}
 	a.must(200, patch, one, a.editor, `{"allowed_origins":["https://shop.example"]}`)
 	for _, path := range []string{one + "/serve", one + "/reward", "/api/v2/optimizations/best-variant"} {
 		r := ask("OPTIONS", path, shop, "")

@@ -152,6 +152,16 @@ func (m *Model) rankingCost(req *Request) int64 {
 	return view.Cost(len(req.Row)+values, text) * int64(len(req.Offers))
 }
 
+// scoreCost returns the most steps that one score takes, with its explanation.
+func (m *Model) scoreCost(req *Request) int64 {
+	steps, _ := m.explanationCost(req)
+	if view, ok := m.View.(learn.CostView); ok {
+		own := req.Offer.Attributes
+		steps += view.Cost(len(req.Row)+len(own), max(longestText(req.Row), longestText(own)))
+	}
+	return steps
+}
+
 func longestText(row decision.Row) (n int) {
 	for i := range row {
 		n = max(n, len(row[i].Text))

@@ -124,6 +124,7 @@ type Batch struct {
 	service *Service
 	model   Model
 	served  bool
+	steps   int64 // of the rows in the present part
 }
 
 // Batch begins a batch. Its scores count in the model's monitoring only when they are
@@ -133,17 +134,29 @@ func (s *Service) Batch(tenant, modelID string, served bool) (Batch, error) {
 	if err := s.find(&Request{Tenant: tenant, ModelID: modelID}, &a); err != nil {
 		return Batch{}, err
 	}
-	return Batch{s, a.target.Model, served}, nil
+	return Batch{service: s, model: a.target.Model, served: served}, nil
 }
 
 // Score scores one row like Service.Score, whatever model the request names.
 func (b *Batch) Score(ctx context.Context, req *Request, a *Answer) {
 	a.Model, a.target = b.model.Model, target{Model: b.model}
+	b.steps += b.model.scoreCost(req)
 	b.service.answer(ctx, decisionlog.RouteBatch, b.served, req, a)
 }
 
-// Large reports whether the score of a row takes long to explain, or more than most bytes of memory.
-func (b *Batch) Large(req *Request, most int) bool { return b.model.large(req, most) }
+// Large reports whether the score of a row takes long, or more than most bytes of memory.
+func (b *Batch) Large(req *Request, most int) bool {
+	return b.model.large(req, most) || b.model.scoreCost(req) > manySteps/64
+}
+
+// EndPart reports whether the latest rows took as long as a costly request. Then a new part begins.
+func (b *Batch) EndPart() bool {
+	if b.steps <= manySteps {
+		return false
+	}
+	b.steps = 0
+	return true
+}
 
 // ID returns the id of the model that scores.
 func (b *Batch) ID() string { return b.model.ID }

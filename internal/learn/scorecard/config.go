@@ -35,6 +35,7 @@ type compiler struct {
 	problems *decision.Problems
 	card     *Scorecard
 	byField  map[string][]rule
+	count    int // of the rules and bins so far
 }
 
 // compile makes a card of the config object; it is of use only when no problem
@@ -54,11 +55,12 @@ func compile(config json.RawMessage, problems *decision.Problems) *Scorecard {
 	for i, raw := range o.List("rules", MaxRules) {
 		c.rule(encode.ReadObject(raw, o.ItemPath("rules", i), problems))
 	}
+	c.count = len(card.names)
 	for i, raw := range o.List("bins", MaxRules) {
 		c.bins(encode.ReadObject(raw, o.ItemPath("bins", i), problems))
 	}
-	if n := len(card.names); n > MaxRules {
-		problems.Addf("config", "must have at most %d rules and bins, got %d", MaxRules, n)
+	if c.count > MaxRules {
+		problems.Addf("config", "must have at most %d rules and bins, got %d", MaxRules, c.count)
 	}
 	for name, rules := range c.byField {
 		card.fields = append(card.fields, newFieldRules(name, rules))
@@ -203,6 +205,9 @@ func (c *compiler) bins(o encode.Object) {
 	items := o.List("bins", MaxRules)
 	if len(items) == 0 {
 		c.problems.Addf(o.Path("bins"), "must have at least one bin, got none")
+	}
+	if c.count += len(items); c.count > MaxRules {
+		return // each bin has the field in its name: a million would take a gigabyte
 	}
 	for i, raw := range items {
 		c.bin(field, encode.ReadObject(raw, o.ItemPath("bins", i), c.problems), raw)

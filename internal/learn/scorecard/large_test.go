@@ -111,3 +111,12 @@ func FuzzValidOperands(f *testing.F) {
 		}
 	})
 }
+
+func TestBinsBeyondTheBoundAreNotCompiled(t *testing.T) {
+	field := `{"field":"f","bins":[` + strings.Repeat(`{"min":1,"points":1},`, MaxRules-1) + `{"min":1,"points":1}]}`
+	var problems decision.Problems
+	card := compile([]byte(`{"bins":[`+field+","+field+"]}"), &problems)
+	if err := problems.Err(); err == nil || !strings.Contains(err.Error(), "got 2000") || len(card.names) > MaxRules {
+		t.Errorf("got %d bins, %v; want at most %d, and an error that counts all", len(card.names), err, MaxRules)
+	}
+}

@@ -34,7 +34,7 @@ func (c *doctorCommand) Run(ctx context.Context, env *environment) error {
 	}
 	m, err := figures.Cluster.NodeMetrics(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("read the metrics (a node with --metrics-listen needs --metrics-url): %w", err)
 	}
 	found, members := doctor.OfNode(m), 0
 	if s, err := engine.Cluster.Status(ctx); err == nil {

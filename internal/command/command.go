@@ -99,7 +99,7 @@ const (
 // brings a kind of command, or a field of one, raises it, and tags the field with it, in
 // a new kind one that is always set: `since:"4"`. The log refuses what needs the new level
 // until every member has such a build.
-const Level = 23
+const Level = 24
 
 // LevelUncount is the level from which the interactions of an erased customer are not counted.
 const LevelUncount = 7

@@ -56,6 +56,11 @@ func TestTheRateOfAnOfferIsTrueOrInDoubt(t *testing.T) {
 			s.report(ids, "impression", "b", "b")
 			s.report(ids[:20], "accept", "b")
 		}, 0.1, api.OfferDoubts{RepeatedImpressions: 100}},
+		{"impressions of the client's own decisions are repeated", func(s shop) {
+			for _, kind := range []string{"impression", "impression", "accept"} {
+				s.record(machine.OutcomeInput{Outcome: decision.Outcome{CustomerID: "c", DecisionID: "own", OfferID: "b", Type: kind}})
+			}
+		}, 0.5, api.OfferDoubts{RepeatedImpressions: 1}},
 		{"without decisions", func(s shop) {
 			var all []machine.OutcomeInput
 			for kind, count := range map[string]int{"impression": 100, "click": 20, "convert": 20} {

@@ -23,6 +23,12 @@ const levelSilent = 22
 // levelRepeats is the level from which neutral answers are counted, and the repeated yeses of trials.
 const levelRepeats = 23
 
+// levelOwnIDs is the level of the log from which impressions with a client's decision id can count as repeated.
+const levelOwnIDs = 24
+
+// repeatTime stands for the age of a decision whose id has no time, in milliseconds.
+const repeatTime = 60_000
+
 // furtherYes reports whether the outcome is certainly a yes to another offer of a page than the one that was
 // answered first: the customer saw this offer and has never given it that answer.
 func furtherYes(o *decision.Outcome, level uint8) bool {
@@ -59,7 +65,11 @@ func doubtsOf(o *decision.Outcome, impression bool, level uint8) (d doubts) {
 		d.uncountedPositives = 1
 	}
 	if impression && again && o.Before.Impressions > 0 {
-		if at, known := o.DecidedAt(); known && o.Before.LastContactAt >= int64(at) {
+		at, known := o.DecidedAt()
+		if !known && level >= levelOwnIDs {
+			at, known = decision.Time(o.At)-repeatTime, true
+		}
+		if known && o.Before.LastContactAt >= int64(at) {
 			d.repeatedImpressions = 1
 		}
 	}

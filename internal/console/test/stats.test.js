@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, baseline, change, channelFalls, channelsToAsk, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, baseline, change, channelFalls, channelsToAsk, collapse, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -521,4 +521,14 @@ test("an offer does not win because most of its customers defer", () => {
   const b = leader(all, report(2)).winner;
   b.neutral = 2 * b.responses;
   assert.equal(leader(all, report(2)).rival.offerId, "C");
+});
+
+test("a winner that collapses while it runs alone is found, a steady one and a season are not", (t) => {
+  const random = generator(5);
+  const days = (length, responses, rate) => Array.from({ length }, () => ({ responses, positives: Array.from({ length: responses }, random).filter((x) => x < rate).length }));
+  const found = (now, rivals, rivalNow) => Array.from({ length: 500 }, () =>
+    collapse([...days(5, 400, now), ...days(9, 200, 0.06)], [...days(5, rivals, rivalNow), ...days(9, 200, 0.04)])).filter(Boolean).length;
+  const got = { broken: found(0.01, 0, 0), steady: found(0.06, 0, 0), weaker: found(0.04, 0, 0), season: found(0.015, 200, 0.01) };
+  t.diagnostic(JSON.stringify(got));
+  assert.ok(got.broken > 475 && got.steady + got.weaker < 5 && got.season < 10, JSON.stringify(got));
 });

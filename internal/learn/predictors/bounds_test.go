@@ -71,7 +71,7 @@ func TestCountingDoesNotAllocate(t *testing.T) {
 		m.profile(&src[i])
 	}
 	for _, f := range m.fields {
-		f.cut(&m.Options)
+		f.cut(&m.Options, 0)
 	}
 	i := 0
 	if n := testing.AllocsPerRun(len(src)-1, func() { m.count(&src[i]); i++ }); n != 0 {

@@ -1,6 +1,8 @@
 package predictors
 
 import (
+	"slices"
+
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn/encode"
 )
@@ -99,12 +101,35 @@ type field struct {
 	ofOffer          int            // rows in which the offer brought it, less the others
 
 	// Of the second.
-	kind    Kind
-	edges   []float64      // of a number
-	names   []string       // of a category's values or a set's members, ascending
-	index   map[string]int // of names
-	cells   []tally        // by bin, a category's last one being "other"; by member
-	present tally          // rows with a value of the kind
+	kind  Kind
+	edges []float64      // of a number
+	names []string       // of a category's values or a set's members, ascending
+	index map[string]int // of names
+	counts
+	byOffer []counts // of the frequent offers
+}
+
+// counts are those of a field in some rows.
+type counts struct {
+	cells   []tally // by bin, a category's last one being "other"; by member
+	present tally   // rows with a value of the kind
+}
+
+// of returns the bins of a predictor, the missing values last. member is its index in a set, or whole.
+func (c *counts) of(member int, total *tally) []tally {
+	missing := total.minus(c.present)
+	if member == whole {
+		return append(slices.Clip(c.cells), missing)
+	}
+	return []tally{c.present.minus(c.cells[member]), c.cells[member], missing}
+}
+
+const whole = -1
+
+func (f *field) addTo(cell int, p place) {
+	if f.cells[cell].add(p); p.offer >= 0 {
+		f.byOffer[p.offer].cells[cell].add(p)
+	}
 }
 
 func newField(name string, used bool) *field {
@@ -142,7 +167,7 @@ func (f *field) profile(values decision.Row, p place) {
 
 // cut makes the bins: of what the training rows have, and "other" alone, or one
 // range, of a field that only recent rows have.
-func (f *field) cut(o *Options) {
+func (f *field) cut(o *Options, offers int) {
 	f.kind = f.training.kind()
 	if f.kind == Unknown {
 		f.kind = f.recent.kind()
@@ -161,6 +186,10 @@ func (f *field) cut(o *Options) {
 		}
 		f.cells = make([]tally, len(f.names)+1)
 	}
+	f.byOffer = make([]counts, offers)
+	for i := range f.byOffer {
+		f.byOffer[i].cells = make([]tally, len(f.cells))
+	}
 	f.sample, f.values = encode.Sample{}, nil
 }
 
@@ -174,30 +203,32 @@ func (f *field) count(values decision.Row, p place) {
 		if !ok {
 			return
 		}
-		f.cells[encode.BinOf(f.edges, x)].add(p)
+		f.addTo(encode.BinOf(f.edges, x), p)
 	case Boolean:
 		if v.Kind != decision.Bool {
 			return
 		}
-		f.cells[int(v.Num)].add(p)
+		f.addTo(int(v.Num), p)
 	case Category:
 		if isSet {
 			return
 		}
-		f.cells[f.find(v)].add(p)
+		f.addTo(f.find(v), p)
 	case Set:
 		if !isSet {
 			return
 		}
 		for i := range values {
 			if values[i].Kind == decision.Member {
-				f.cells[f.find(&values[i])].add(p)
+				f.addTo(f.find(&values[i]), p)
 			}
 		}
 	default:
 		return
 	}
-	f.present.add(p)
+	if f.present.add(p); p.offer >= 0 {
+		f.byOffer[p.offer].present.add(p)
+	}
 }
 
 // find returns the cell of a category, the last one when it has none.

@@ -2,6 +2,7 @@ package predictors
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -12,6 +13,9 @@ import (
 // maxIgnored is how many names of fields are remembered to be ignored, so that
 // the usual ones cost one look-up.
 const maxIgnored = 1000
+
+// maxOffers is within how many offers the predictors are measured.
+const maxOffers = 50
 
 // maxName is how long the name of a field may be, in bytes.
 const maxName = 256
@@ -29,9 +33,13 @@ func Measure(ctx context.Context, src learn.Source, o Options) (*Report, error) 
 	if err := src.Scan(ctx, func(ex *learn.Example) error { m.profile(ex); return nil }); err != nil {
 		return nil, err
 	}
+	if len(m.seenOffers) > 1 {
+		m.offers = m.seenOffers.Frequent(1, maxOffers)
+		m.byOffer = make([]tally, len(m.offers))
+	}
 	for _, f := range m.fields {
 		if f.used {
-			f.cut(&m.Options)
+			f.cut(&m.Options, len(m.offers))
 		}
 	}
 	// What the source lost or gained since the first scan does no harm: all
@@ -54,12 +62,16 @@ type measurement struct {
 	// followed it last, as rows mostly have the same fields.
 	first field
 	total tally
+
+	seenOffers encode.Counter
+	offers     []string // the most frequent ones, ascending; none if there is only one
+	byOffer    []tally
 }
 
 func newMeasurement(o Options) *measurement {
 	m := &measurement{
 		Options: o, recentFrom: int64(o.Now) - RecentWindow.Milliseconds(),
-		inputs: encode.NewInputs(o.Spec), fields: make(map[string]*field),
+		inputs: encode.NewInputs(o.Spec), fields: make(map[string]*field), seenOffers: encode.Counter{},
 	}
 	for i := range o.Spec.Predictors {
 		if name := o.Spec.Predictors[i].Field; m.inputs.Uses(name) {
@@ -80,6 +92,7 @@ type place struct {
 	positive int // 1 when training, too
 	recent   int
 	half     int // of the training rows
+	offer    int // index among the frequent offers, else -1
 }
 
 func (m *measurement) place(ex *learn.Example) (p place, counts bool) {
@@ -101,6 +114,9 @@ func (m *measurement) profile(ex *learn.Example) {
 	p, counts := m.place(ex)
 	if !counts {
 		return
+	}
+	if p.training > 0 {
+		m.seenOffers.CountWithin(countedValues, ex.OfferID)
 	}
 	at := &m.first
 	for values, row := decision.Row(nil), ex.Row; len(row) > 0; {
@@ -132,6 +148,11 @@ func (m *measurement) count(ex *learn.Example) {
 		return
 	}
 	m.total.add(p)
+	p.offer = -1
+	if i, ok := slices.BinarySearch(m.offers, ex.OfferID); ok {
+		p.offer = i
+		m.byOffer[i].add(p)
+	}
 	at := &m.first
 	for values, row := decision.Row(nil), ex.Row; len(row) > 0; {
 		values, row = encode.Cut(row)

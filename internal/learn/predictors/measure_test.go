@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"reflect"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -336,5 +337,33 @@ func TestReportIsDeterministic(t *testing.T) {
 		`{"kind":"range","name":"\u003e= 40","from":40,"samples":2,"positives":0,"propensity":0.4166666666666667,"share":0.5,"recent":0,"recentShare":null}]}]}`
 	if string(got) != want {
 		t.Errorf("report\n%s\nwant\n%s", got, want)
+	}
+}
+
+// Each segment takes its offer in 38 %, the other one in 6 %.
+func TestTastesShowWithinOffers(t *testing.T) {
+	const runs, truth = 50, (0.38/0.44 + 0.94/1.56) / 2
+	rng := rand.New(rand.NewPCG(1, 2))
+	var pooled, within, ofMember, noise float64
+	for range runs {
+		var src rows
+		for i := range uint64(4000) {
+			offer, likes, rate := strconv.Itoa(rng.IntN(2)), strconv.Itoa(rng.IntN(2)), 0.06
+			if offer == likes {
+				rate = 0.38
+			}
+			src = append(src, learn.Example{
+				ID: decision.InteractionID{Index: i + 1}, OfferID: offer, Positive: rng.Float64() < rate,
+				Row: decision.Row{num("noise", rng.Float64()), text("segment", likes), member("tags", likes)},
+			})
+		}
+		r := measure(t, src, Options{})
+		pooled += r.find(t, "segment", "").AUC / runs
+		within += *r.find(t, "segment", "").AUCWithinOffers / runs
+		ofMember += *r.find(t, "tags", "1").AUCWithinOffers / runs
+		noise += *r.find(t, "noise", "").AUCWithinOffers / runs
+	}
+	if max(math.Abs(pooled-0.5), math.Abs(noise-0.5), math.Abs(within-truth), math.Abs(ofMember-truth)) > 0.007 {
+		t.Errorf("got %.3f pooled and %.3f for noise, want 0.5; %.3f and %.3f within offers, want %.3f", pooled, noise, within, ofMember, truth)
 	}
 }

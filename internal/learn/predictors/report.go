@@ -41,6 +41,8 @@ type Predictor struct {
 	Member string  `json:"member,omitempty"` // when Kind is Member
 	Kind   Kind    `json:"kind"`
 	AUC    float64 `json:"auc"`
+	// AUCWithinOffers also sees an input that speaks for one offer and against another, which cancels in AUC.
+	AUCWithinOffers *float64 `json:"aucWithinOffers,omitempty"`
 	// OfOffer marks the offer's id and category, and a field that is an attribute of the
 	// offer in most rows. Their shares follow what the model chooses.
 	OfOffer bool `json:"ofOffer,omitempty"`

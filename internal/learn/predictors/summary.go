@@ -44,24 +44,40 @@ func (m *measurement) report() *Report {
 // summarise appends the predictors of a field: one, or one for each member of a
 // set.
 func (m *measurement) summarise(dst []Predictor, f *field) []Predictor {
-	missing := m.total.minus(f.present)
 	if f.kind == Set && len(f.names) == 0 {
 		empty := []Bin{{Kind: Value, Name: "empty"}}
-		return append(dst, m.predictor(Predictor{Field: f.name, Kind: Set}, empty, []tally{f.present, missing}))
+		return append(dst, m.predictor(Predictor{Field: f.name, Kind: Set}, empty, []tally{f.present, m.total.minus(f.present)}))
 	}
 	if f.kind != Set {
-		p := Predictor{Field: f.name, Kind: f.kind}
+		p := Predictor{Field: f.name, Kind: f.kind, AUCWithinOffers: m.withinOffers(f, whole)}
 		if f.kind == Number {
 			rank := rankAUC(f.cells)
 			p.RankAUC = &rank
 		}
-		return append(dst, m.predictor(p, f.bins(), append(slices.Clip(f.cells), missing)))
+		return append(dst, m.predictor(p, f.bins(), f.of(whole, &m.total)))
 	}
 	for k, name := range f.names {
-		cells := []tally{f.present.minus(f.cells[k]), f.cells[k], missing}
-		dst = append(dst, m.predictor(Predictor{Field: f.name, Member: name, Kind: Member}, booleanBins(), cells))
+		p := Predictor{Field: f.name, Member: name, Kind: Member, AUCWithinOffers: m.withinOffers(f, k)}
+		dst = append(dst, m.predictor(p, booleanBins(), f.of(k, &m.total)))
 	}
 	return dst
+}
+
+// withinOffers returns the mean of a predictor's AUCs in the rows of each offer; nil without several offers.
+// The weight of an offer is about the inverse of its AUC's variance (van Elteren, 1960).
+func (m *measurement) withinOffers(f *field, member int) *float64 {
+	var mean, weights float64
+	for i := range f.byOffer {
+		total := &m.byOffer[i]
+		weight := float64(total.positiveCount()) * (1 - share(total.positiveCount(), total.samples()))
+		mean += weight * auc(f.byOffer[i].of(member, total), total)
+		weights += weight
+	}
+	if weights == 0 {
+		return nil
+	}
+	mean /= weights
+	return &mean
 }
 
 // predictor fills p from its cells, whose last one is of the rows without a value;

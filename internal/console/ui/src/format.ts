@@ -81,5 +81,5 @@ export const field = (name: string): string => (name === "channel.id" ? "channel
 export const list = (words: string[]): string =>
   words.length < 2 ? words.join("") : words.slice(0, -1).join(", ") + " and " + words[words.length - 1];
 
-/** An amount as people type it: 12.50 or 12,50. Nothing for 1,250, which has two meanings. */
-export const typed = (text = ""): number | undefined => (/^(\d*\.\d+|\d+(\.|,\d{0,2})?)$/.test(text.trim()) ? Number(text.replace(",", ".")) : undefined);
+/** An amount as people type it: 12.50 or 12,50. Nothing for 1,250 or 1.250, which have two meanings. */
+export const typed = (text = ""): number | undefined => (/^(?![1-9]\d{0,2}\.\d{3}$)(\d*\.\d+|\d+(\.|,\d{0,2})?)$/.test(text.trim()) ? Number(text.replace(",", ".")) : undefined);

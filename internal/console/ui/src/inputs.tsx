@@ -13,6 +13,10 @@ const binName = (b: any): string =>
   b.kind === "missing" ? "missing" : b.kind === "other" ? "all others" : b.kind !== "range" ? b.name
     : b.from == null ? `below ${value(b.to)}` : b.to == null ? `from ${value(b.from)}` : `${value(b.from)} to ${value(b.to)}`;
 
+/** An input that speaks for one offer and against another shows only within offers. */
+const strength = (p: any): number => Math.max(p.auc, p.aucWithinOffers ?? 0);
+const byOffer = (report: any): boolean => report.predictors.some((p: any) => p.aucWithinOffers != null);
+
 export function Inputs({ path }: { path: string }) {
   const report = useGet<any>(path + "/predictors");
   const [open, setOpen] = useState("");
@@ -21,18 +25,19 @@ export function Inputs({ path }: { path: string }) {
       {(d) => !d.predictors.length ? <p class="quiet">No answer with attributes is counted yet. Where silence is a no, answers count when their reward window is over.</p> : (
         <Scroll label="Inputs">
           <table>
-            <thead><tr><th scope="col">Input</th><th scope="col" class="n">AUC alone</th><th scope="col" class="chart">Yes, by value; as wide as it is common</th><th scope="col" class="wide">Since training</th></tr></thead>
-            <tbody>{d.predictors.slice(0, 12).map((p: any) => {
+            <thead><tr><th scope="col">Input</th><th scope="col" class="n">AUC alone</th>{byOffer(d) && <th scope="col" class="n">Within offers</th>}<th scope="col" class="chart">Yes, by value; as wide as it is common</th><th scope="col" class="wide">Since training</th></tr></thead>
+            <tbody>{[...d.predictors].sort((a, b) => strength(b) - strength(a)).slice(0, 12).map((p: any) => {
               const id = p.field + (p.member ? ": " + p.member : ""), drifted = !p.ofOffer && p.psi > 0.25;
               return (
                 <Fragment>
                   <tr>
                     <th scope="row"><button type="button" class="link" aria-expanded={open === id} onClick={() => setOpen(open === id ? "" : id)}>{field(id)}</button></th>
                     <td class="n">{auc(p.auc)}</td>
+                    {byOffer(d) && <td class="n">{auc(p.aucWithinOffers)}</td>}
                     <td class="chart"><Bins bins={p.bins} mean={d.positiveRate} total={d} /></td>
                     <td class={"wide" + (drifted ? " warning" : " quiet")}>{drifted && <i aria-hidden="true">▲ </i>}{p.ofOffer ? "follows its choice" : moved(p.psi)}</td>
                   </tr>
-                  {open === id && <tr><td colSpan={4}><Values bins={p.bins} what={field(id)} /></td></tr>}
+                  {open === id && <tr><td colSpan={byOffer(d) ? 5 : 4}><Values bins={p.bins} what={field(id)} /></td></tr>}
                 </Fragment>
               );
             })}</tbody>

@@ -3,7 +3,7 @@
 import { useGet } from "./api";
 import { amount, day, days, field, list, num, pct, plural, points, signed } from "./format";
 import { withSharedLearning } from "./shared-learning";
-import { liftRange, sure } from "./stats";
+import { collapse, liftRange, share, sure } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
 
@@ -323,6 +323,19 @@ function unrewarded(o: any, results: any): string {
   return Math.min(expected, rewards) >= missedRewards ? `No reward for visits after ${day(byDay[last].date)}` : "";
 }
 
+/** Says that the winner's rate has collapsed. While only the winner is shown, a training takes that for a season. */
+export function collapsed(o: any, results: any): { found: string; text: string } | undefined {
+  const winner = results?.winner?.variant_number, mature: any[] = (results?.days ?? []).filter((d: any) => !d.immature);
+  if (!winner || numeric(o)) return undefined;
+  const of = (number: number) => mature.map((d) => d.variants.find((v: any) => v.number === number)).map((v) => ({ responses: v?.exposures ?? 0, positives: v?.conversions ?? 0 }));
+  const rival = results.variants.filter((v: any) => v.number !== winner).sort((a: any, b: any) => b.conversions - a.conversions)[0];
+  const step = rival && collapse(of(winner), of(rival.number));
+  return step && {
+    found: `${named(results, winner)} fell from ${pct(share(step.before))} to ${pct(share(step.since))} on ${day(mature[step.days - 1].date)}`,
+    text: `Before that, ${describe(rival.variant)} had ${pct(share(step.rival))}, and it is not shown to have fallen too. Check that the winner works and that its rewards arrive. If they do, only a new test can compare them again.`,
+  };
+}
+
 /** What an optimization has shown: by its results or, without them, by its last training. */
 export function finding(o: any, results?: any): Conclusion {
   const live = o.status === "live", ended = o.status === "archived" ? "Archived" : "Ended", m = results?.measured_lift;
@@ -347,8 +360,8 @@ export function finding(o: any, results?: any): Conclusion {
     };
   }
   const w = results?.winner;
-  if (live && w?.days_warning) {
-    const said = doubtfulDays(o, results);
+  const said = live && (w?.days_warning ? doubtfulDays(o, results) : collapsed(o, results));
+  if (said) {
     return { answer: `Not decided: ${said.found}`, text: `${said.text} ${text}`, decided: false, broken: true };
   }
   if (live && w?.visits_warning) {

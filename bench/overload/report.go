@@ -58,6 +58,9 @@ func (m *measurement) report(plan Plan) *results.Report {
 	show("most own memory", "MiB", slices.Max(m.memory))
 	show("mapped files, most in the second third", "MiB", slices.Max(m.mapped[third:2*third]))
 	show("mapped files, most in the last third", "MiB", slices.Max(m.mapped[2*third:]))
+	for i, part := range []string{"first", "second", "last"} { // the peaks alone do not say whether it rises
+		show("own memory, median of the "+part+" third", "MiB", slices.Sorted(slices.Values(m.memory[i*third:][:third]))[third/2])
+	}
 	const name = "memory, last third to second"
 	if growth := slices.Max(m.memory[2*third:]) / slices.Max(m.memory[third:2*third]); plan.For >= steadyAfter {
 		atMost(name, "×", growth, mostGrowth)

@@ -72,6 +72,23 @@ type Removal struct {
 // MaxRemovals bounds the customers that wait to be erased from the lake.
 const MaxRemovals = 100_000
 
+// From levelShares of the log on, the last places are reserved for tenants with few removals.
+const (
+	levelShares = 24
+	reserved    = MaxRemovals / 10
+	fewRemovals = 100
+)
+
+func (s *State) hasMany(tenantID string) bool {
+	n := 0
+	for i := 0; i < len(s.Removals) && n < fewRemovals; i++ {
+		if s.Removals[i].TenantID == tenantID {
+			n++
+		}
+	}
+	return n == fewRemovals
+}
+
 // Open begins a lake.
 type Open struct {
 	ID string `json:"id"`
@@ -192,6 +209,9 @@ func (l *Lake) Remove(e *part.Entry, tenantID, customerID, importID string) erro
 	}
 	if customerID != "" && len(l.state.Removals) >= MaxRemovals {
 		return decision.Errorf(decision.KindUnavailable, "%d customers wait to be erased from the lake (--lake), which cannot be written: see praetor_lake_lag_seconds", MaxRemovals)
+	}
+	if customerID != "" && e.Level >= levelShares && len(l.state.Removals) >= MaxRemovals-reserved && l.state.hasMany(tenantID) {
+		return decision.Errorf(decision.KindUnavailable, "too many customers of this tenant wait to be erased from the lake; try again later")
 	}
 	l.state.Sequence++
 	// Readers have a shorter slice of the same memory.

@@ -67,6 +67,8 @@ func (d *reading) regression(n *node) json.RawMessage {
 		switch success := slices.Contains(positives, target); {
 		case success && slices.Contains(positives, opposite):
 			d.refuse(table, "targetCategory: got %.40q and %.40q, and both are a success: call the failure negative", target, opposite)
+		case isTwo(target) || isTwo(opposite): // R numbers no and yes so, surveys yes and no
+			d.refuse(table, "targetCategory: got %.40q and %.40q; either may be the success: rename them to positive and negative", target, opposite)
 		case slices.Contains(negatives, target), slices.Contains(positives, opposite):
 			sign = -1
 		case !success:
@@ -90,6 +92,8 @@ func (d *reading) regression(n *node) json.RawMessage {
 	}
 	return d.marshal(n, s)
 }
+
+func isTwo(category string) bool { return category == "2" || category == "2.0" }
 
 func (d *reading) numeric(p *node, s *logisticState, sign float64) {
 	name := p.attr("name")

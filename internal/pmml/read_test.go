@@ -103,6 +103,7 @@ func TestReadRefuses(t *testing.T) {
 		"must be a field of the DataDictionary":     regression("", `<NumericPredictor name="income" coefficient="1"/>`),
 		"coefficient: must be a number":             regression("", `<NumericPredictor name="age" coefficient="NaN"/>`),
 		"a missing category adds nothing here":      regression(`<MiningField name="plan" missingValueReplacement="a"/>`, `<CategoricalPredictor name="plan" value="a" coefficient="1"/>`),
+		"either may be the success":                 strings.Replace(regression("", ""), `targetCategory="0"`, `targetCategory="2"`, 1),
 		"both are a success":                        strings.Replace(regression("", ""), `targetCategory="0"`, `targetCategory="accept"`, 1),
 		"rename it":                                 strings.Replace(regression("", `<NumericPredictor name="age" coefficient="1"/>`), `targetCategory="1"`, `targetCategory="churned"`, 1),
 		"must be the probability of one of two":     strings.Replace(regression("", ""), "logit", "cloglog", 1),

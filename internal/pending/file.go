@@ -56,8 +56,12 @@ func (s *Store) Save(path string) error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("pending: save the decisions: %w", err), os.Remove(temporary))
 	}
+	_ = os.WriteFile(path+expectedEnding, nil, 0o600) // the decisions are safe without it
 	return nil
 }
+
+// expectedEnding ends the name of an empty file, by which Load knows that somebody deleted the decisions.
+const expectedEnding = ".expected"
 
 func (s *Store) write(w io.Writer) error {
 	head := binary.LittleEndian.AppendUint32([]byte(fileMagic), fileVersion)
@@ -98,8 +102,9 @@ func (c *chunk) write(w io.Writer, shard int, window decision.Time) error {
 // comes before any other use of the store. A file that is damaged gives the decisions
 // before the damage, and an error.
 func (s *Store) Load(path string) error {
+	expected := os.Remove(path+expectedEnding) == nil
 	f, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) && !expected {
 		return nil
 	}
 	if err != nil {

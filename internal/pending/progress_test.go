@@ -1,7 +1,9 @@
 package pending
 
 import (
+	"errors"
 	"maps"
+	"os"
 	"path/filepath"
 	"testing"
 )
@@ -20,5 +22,16 @@ func TestRewind(t *testing.T) {
 	p.SetRejoined(was, 30, nil)
 	if got, want := p.Rejoined().Tenants, (map[uint32]uint64{1: 5, 2: 10}); !maps.Equal(got, want) {
 		t.Errorf("the tenants are at %v, want %v", got, want)
+	}
+}
+
+func TestDeletedDecisionsAreALoss(t *testing.T) {
+	s, _ := filled(t, 10)
+	path := filepath.Join(t.TempDir(), "pending")
+	if err := errors.Join(s.Save(path), os.Remove(path)); err != nil {
+		t.Fatal(err)
+	}
+	if first, second := emptyStore().Load(path), emptyStore().Load(path); first == nil || second != nil {
+		t.Errorf("got %v, then %v; want an error once", first, second)
 	}
 }

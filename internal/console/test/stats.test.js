@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, baseline, change, channelFalls, channelsToAsk, collapse, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, baseline, change, channelFalls, channelsToAsk, collapse, comparable, differ, expected, fall, falls, interval, lately, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -531,4 +531,24 @@ test("a winner that collapses while it runs alone is found, a steady one and a s
   const got = { broken: found(0.01, 0, 0), steady: found(0.06, 0, 0), weaker: found(0.04, 0, 0), season: found(0.015, 200, 0.01) };
   t.diagnostic(JSON.stringify(got));
   assert.ok(got.broken > 475 && got.steady + got.weaker < 5 && got.season < 10, JSON.stringify(got));
+});
+
+test("a difference on the last days is found where the totals tie", (t) => {
+  const random = generator(6);
+  const days = (length, rate) => Array.from({ length }, () => ({ responses: 400, positives: Array.from({ length: 400 }, random).filter((x) => x < rate).length }));
+  const found = (first, last) => Array.from({ length: 1000 }, () => {
+    const a = [...days(7, last), ...days(8, first)], b = days(15, 0.15);
+    return a.some((_, ago) => lately(a.slice(ago), b.slice(ago), 1)?.days && (first === last || !ago)); // equal ones are looked at every day
+  }).filter(Boolean).length;
+  const got = { turned: found(0.09, 0.22), equal: found(0.15, 0.15) };
+  t.diagnostic(JSON.stringify(got));
+  assert.ok(got.turned > 980 && got.equal < 15, JSON.stringify(got));
+});
+
+test("the mark of an offer is an average, also next to a channel without a yes", () => {
+  const none = { responses: 0, positives: 0 }, of = (channelId, responses, positives) => ({ channelId, responses, positives });
+  const data = [of("web", 1000, 40), of("web", 1000, 360), of("partner", 420, 0)].map((c, i) => ({ ...c, offerId: "o" + i, previous: none, channels: [c], days: [c] }));
+  const all = { data, total: { responses: 2420, positives: 400 }, previous: none, channels: [of("web", 2000, 400), of("partner", 420, 0)], days: [{ responses: 2420, positives: 400 }], pagination: {} };
+  all.ofChannels = all.channels.map((c) => ({ total: c, days: [c], channels: [c], data: data.filter((o) => o.channelId === c.channelId), pagination: {} }));
+  assert.ok(Math.abs(baseline(all).mark(data[0]) - 0.2) < 0.01, String(baseline(all).mark(data[0])));
 });

@@ -183,6 +183,14 @@ export function collapse(winner: Count[], rival: Count[]): (Step & { rival: Coun
   return step && !(share(now) < share(step.rival) && differ(now, step.rival)) ? step : undefined;
 }
 
+/** The last days of two variants, which come newest first, on which they differ most clearly; nothing if chance explains all. */
+export function lately(a: Count[], b: Count[], designEffect: number): { days: number; a: Count; b: Count } | undefined {
+  const sum = (of: Count[], days: number) => ({ ...add(of.slice(0, days)), designEffect });
+  const clarity = (s: { a: Count; b: Count }) => Math.abs(share(s.a) - share(s.b)) / Math.sqrt(1 / contacts(s.a) + 1 / contacts(s.b));
+  return a.map((_, days) => ({ days, a: sum(a, days), b: sum(b, days) }))
+    .filter((s) => Math.min(contacts(s.a), contacts(s.b)) >= 100 && differ(s.a, s.b, zClear + 0.5)).sort((s, t) => clarity(t) - clarity(s))[0];
+}
+
 export interface Fall { since: Count; before: Count; ofNoes: boolean }
 
 /** The last days and the time before them, for the same channels, if the share of yeses has surely fallen to less than half.
@@ -400,6 +408,8 @@ export function baseline<T extends Offer>(all: Week<T>, unsure = withoutYes(all)
     return contacts(o) ? (known[days] ??= ofAge(days)).map((read) => read(o)) : [{ mark: mean, merit: 1 }];
   };
   const of = (o: Offer): number => nearest(share(o) || 0, readings(o).map((r) => r.mark));
+  /** The average of its channels on its days. This one is shown: `of` may be the offer's own share. */
+  const mark = (o: Offer): number => readings(o)[0].mark;
   /** Of the offers between the first two readings, those that do better on their days lead. */
   const recorded = (o: Offer): number => { const merits = readings(o).slice(0, 2).map((r) => r.merit); return nearest(1, merits) + (merits[0] - 1) / 1000; };
   // Rows need an order also where channels are unsure. Channels that make offers more different than they are without them are likely wrong.
@@ -418,7 +428,7 @@ export function baseline<T extends Offer>(all: Week<T>, unsure = withoutYes(all)
     const guessed = (all.channels ?? []).filter((c) => contacts(c) > contacts(all.total) / 20 && contacts(add(within(o, c.channelId))) < leastContacts);
     return { share: Math.min((yeses / contacts(add(whole))) * (recorded(o) / inWeek), 1), guessed };
   };
-  return { mean, without, byChannel, unsure, of, rank, atMix };
+  return { mean, without, byChannel, unsure, of, mark, rank, atMix };
 }
 
 /** The offers of a week whose yeses or noes have stopped in the `last` days. The share of a week hides that for days. */

@@ -208,7 +208,7 @@ function Works() {
           <tbody><Rows key={order} offers={shown} order={order} max={max} base={base} values={values} setValues={setValues} /></tbody>
         </table>
       </Scroll>
-      {byChannel && <p class="quiet">Each offer is compared with the average of the channels where it was shown: the thin mark. So a lower share can be the better one.</p>}
+      {byChannel && <p class="quiet">Each offer is compared with the average of the channels where it was shown, on its days: the thin mark. So a lower share can be the better one.</p>}
       <p class="quiet">The comparison allows for the days on which an offer ran. A new offer is compared only with those that began on the same day.{shown.pagination.hasMore && " The order holds within each hundred rows."}</p>
       {!byChannel && shown.channels?.[1] && <p class="quiet">Channels are not compared: yeses and noes seem to be recorded in different ones. Send the same channel with a ranking and with all its outcomes.</p>}
       {values && <p class="quiet">Enter what a yes is worth to you; it is not stored. An offer earns that times its share of yes, per 100 customers who answered or saw it.{byChannel && (unsure.length ? " There is no estimate for the same mix of channels while one of them has no yes."
@@ -238,8 +238,8 @@ function Rows(props: RowsProps) {
           <td class="wide quiet">{o.categoryId}</td>
           <td class="n">{num(o.responses)}{reached(o) > o.responses && <small> {o.responses === 1 ? "answer" : "answers"}, {num(reached(o))} shown</small>}</td>
           <td class="n strong">{pct(o.rate)}</td>
-          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.of(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) || lifted(o, offers).length || answersOnly(o, offers) ? "" : tone(o, offers, base.of(o))} />}
-            <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, compared with ${pct(base.of(o))}`}</span></td>
+          <td class="chart">{o.rate != null && <Interval value={o.rate} lower={range(o, offers)[0]} upper={range(o, offers)[1]} max={max} mean={base.mark(o)} tone={silent(o) || falls.some((f) => same(f.offer, o)) || loss(o, offers) || lifted(o, offers).length || answersOnly(o, offers) ? "" : tone(o, offers, base.of(o))} />}
+            <span class="sr">{range(o, offers).map(pct).join(" to ")}{base.byChannel && `, compared with ${pct(base.mark(o))}`}</span></td>
           {values && <Fragment>
             <td class="n"><AmountInput label={`Value of a yes to ${o.name}`} value={values.get(o.offerId) ?? ""} set={(text) => setValues(new Map(values).set(o.offerId, text))} /></td>
             <td class="n strong">{o.rate != null && worth(o) != null ? <Earns of={o} all={offers} base={base} worth={worth(o)!} /> : "–"}</td>

@@ -3,7 +3,7 @@
 import { useGet } from "./api";
 import { amount, day, days, field, list, num, pct, plural, points, signed } from "./format";
 import { withSharedLearning } from "./shared-learning";
-import { collapse, liftRange, share, sure } from "./stats";
+import { collapse, lately, liftRange, share, sure } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
 
@@ -79,6 +79,17 @@ export function against(e: any, r: any, modelId: string): string {
   if (v.sharedLearningWarning && v.sharedLearning && agreed(v) < 0) return "is behind in a test that may be unfair to it";
   if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
   return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
+}
+
+/** The first challenger that clearly differs from the champion on the last days. */
+export function lastDays(r: any) {
+  const of = (variant: string) => (r.days ?? []).map((d: any) => d.variants.find((v: any) => v.variant === variant)).map((v: any) => ({ responses: v?.samples ?? 0, positives: v?.positives ?? 0 }));
+  const designEffect = Math.max(1, ...r.variants.map((v: any) => v.designEffect ?? 1));
+  for (const variant of r.variants.filter((v: any) => !["__champion__", "__holdout__"].includes(v.variant))) {
+    const found = lately(of(variant.variant), of("__champion__"), designEffect);
+    if (found) return { ...found, variant };
+  }
+  return undefined;
 }
 
 /** What to say instead of a verdict that some days put in doubt. */
@@ -248,6 +259,14 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   if (!e.startedAt) return { answer: "Not started", text: over ? "Nobody took part." : "Nobody takes part yet.", decided: false };
   const early = r.variants.some((v: any) => v.variant !== "__holdout__" && v.insufficientData);
   if (over && early) return { answer: "Ended with too few answers", text: "Each variant needs 100 answers before it can be compared.", decided: false };
+  const turn = lastDays(r);
+  if (turn) {
+    const behind = share(turn.a) < share(turn.b);
+    return {
+      answer: `Not decided, but ${name(turn.variant)} is ${behind ? "behind" : "ahead"} since ${day(r.days[turn.days - 1].date)}`, decided: false, broken: isOpen(e),
+      text: `It had ${pct(share(turn.a))} since then, and the champion ${pct(share(turn.b))}: more than chance explains. The earlier days hide that. Check that both work; the yeses of one may also be slower.${over ? "" : " Let the test run on, or start a new one."}`,
+    };
+  }
   if (over) return { answer: "No difference was shown", text: "The variants differ by no more than chance explains.", decided: false };
   if (e.status === "paused") return { answer: "Paused, and not decided yet", text: "Everybody gets the champion, and nothing counts until the test goes on.", decided: false };
   const silentSince = r.days?.[0]?.date ?? e.startedAt.slice(0, 10);

@@ -33,13 +33,17 @@ type Exposures struct {
 type exposureGroup struct {
 	command []byte
 	count   int
-	done    chan struct{} // closed when the command was applied or failed
+	bytes   map[string]int // by owner, of what came after the first half
+	done    chan struct{}  // closed when the command was applied or failed
 	index   uint64
 	err     error
 }
 
 // maxGroupBytes bounds the exposures that wait while others are written.
 const maxGroupBytes = 1 << 20
+
+// ownerBytes is what a tenant with its sandboxes may have of the second half of a group.
+const ownerBytes = maxGroupBytes / 16
 
 // groupSizeHint is about what a group of concurrent requests needs.
 const groupSizeHint = 16 << 10
@@ -49,7 +53,7 @@ func newExposures(propose func(context.Context, []byte) (cluster.Result, error))
 }
 
 // record returns when the exposure is on a quorum's disks and applied here.
-func (x *Exposures) record(e *optimization.Event) (index uint64, err error) {
+func (x *Exposures) record(owner string, e *optimization.Event) (index uint64, err error) {
 	x.mu.Lock()
 	g := x.group
 	switch {
@@ -60,7 +64,7 @@ func (x *Exposures) record(e *optimization.Event) (index uint64, err error) {
 		g = &exposureGroup{done: make(chan struct{})}
 		g.command = command.AppendHeader(make([]byte, 0, groupSizeHint), &command.Header{Kind: command.KindRecordEvents})
 		x.group = g
-	case len(g.command) >= maxGroupBytes:
+	case len(g.command) >= maxGroupBytes || g.bytes[owner] >= ownerBytes:
 		n := g.count
 		x.mu.Unlock()
 		return 0, &decision.Error{
@@ -68,7 +72,13 @@ func (x *Exposures) record(e *optimization.Event) (index uint64, err error) {
 			Msg: fmt.Sprintf("the exposures of %d serves wait to be written already; try again later", n),
 		}
 	}
-	g.command = e.Append(g.command)
+	before := len(g.command)
+	if g.command = e.Append(g.command); before >= maxGroupBytes/2 {
+		if g.bytes == nil {
+			g.bytes = map[string]int{}
+		}
+		g.bytes[owner] += len(g.command) - before
+	}
 	g.count++
 	first := g.count == 1
 	x.mu.Unlock()

@@ -185,6 +185,6 @@ func (s *Optimizations) Expose(o *Optimizer, served posterior.Served, visitor st
 		return core.Receipt{}, err
 	}
 	event := o.Exposed(served, visitor, cell)
-	index, err := s.Served.record(&event)
+	index, err := s.Served.record(s.Owner(o.TenantID), &event)
 	return core.Receipt{Index: index}, err
 }

@@ -164,6 +164,7 @@ func printBandit(env *environment, modelType string, b *api.Bandit) error {
 	if len(b.Arms) == 0 {
 		return nil
 	}
+	fmt.Fprintln(env.out, "RATE is of all that the model has learned, imports too; praetor offers has the last days")
 	titles := []string{"ARM", "SERVED", "SHARE", "RATE", "95 %", "BEST"}
 	if modelType == string(api.ContextualBandit) {
 		titles = titles[:len(titles)-1]

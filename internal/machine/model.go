@@ -82,7 +82,7 @@ func (m *Machine) start(rec *catalogue.ModelRecord, b actors.Initial) *Model {
 func (m *Machine) spawn(rec *catalogue.ModelRecord, b actors.Initial) *Model {
 	t := m.tenants[rec.TenantID]
 	b.Evidence, b.Spec.Family, b.Account = modelconfig.EvidenceOf(&rec.Model, b.Spec), rec.Family, m.Shares.Account(t.Owner())
-	mr := &Model{ID: rec.ID, TenantID: rec.TenantID, Ordinal: t.Ordinal, Actor: m.actors.Spawn(b), track: m.track(rec), directory: &m.Directory}
+	mr := &Model{ID: rec.ID, TenantID: rec.TenantID, Ordinal: t.Ordinal, Actor: m.actors.Spawn(b), track: m.track(t.Owner(), rec), directory: &m.Directory}
 	if of := m.tenants[t.SandboxOf]; of != nil && t.IsSandboxOf(of.Tenant) {
 		mr.owner = of.Ordinal
 	}

@@ -13,11 +13,11 @@ var monitorCommands = []declared{
 }
 
 // track returns where the scores of a model are recorded; nil: nowhere.
-func (m *Machine) track(rec *catalogue.ModelRecord) *monitor.Track {
+func (m *Machine) track(owner string, rec *catalogue.ModelRecord) *monitor.Track {
 	if m.local.Recorder == nil {
 		return nil
 	}
-	return m.local.Recorder.Track(rec.TenantID, rec.ID)
+	return m.local.Recorder.Track(owner, rec.TenantID, rec.ID)
 }
 
 // countForModel counts an outcome for the model that it names.

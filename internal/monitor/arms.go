@@ -18,6 +18,9 @@ const (
 	MaxArms = 256
 	// maxArmBytes bounds their ids together.
 	maxArmBytes = 64 * MaxArms
+	// A model that has fewArms takes further ones from the sharedArms of its tenant and that one's sandboxes.
+	fewArms    = 16
+	sharedArms = 256 * MaxArms
 	// ArmDays is how many days the counts are stored, today's included.
 	ArmDays = weekDays + 1
 	// keptResets is how many resets are stored of a model.
@@ -72,6 +75,8 @@ type armCounts struct {
 	counts  atomic.Pointer[map[string]*armCount] // replaced when an arm joins
 	mu      sync.Mutex                           // of replacing it
 	bytes   atomic.Int64                         // of the ids in counts
+	shared  *atomic.Int64                        // how many of the sharedArms are taken
+	own     int64                                // by this model
 	others  armCount                             // beyond MaxArms
 	taken   Date                                 // when take was last called
 }
@@ -98,7 +103,23 @@ func (c *armCounts) of(offerID string) *armCount {
 }
 
 func (c *armCounts) full(all map[string]*armCount) bool {
-	return len(all) >= MaxArms || c.bytes.Load() >= maxArmBytes
+	return len(all) >= MaxArms || c.bytes.Load() >= maxArmBytes || c.many(all) && c.shared.Load() >= sharedArms
+}
+
+func (c *armCounts) many(all map[string]*armCount) bool {
+	return len(all) >= fewArms || c.bytes.Load() >= maxArmBytes/MaxArms*fewArms
+}
+
+// forget gives all arms up.
+func (c *armCounts) forget() {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.counts.Store(nil)
+	c.shared.Add(-c.own)
+	c.own = 0
 }
 
 func (c *armCounts) add(offerID string) *armCount {
@@ -111,6 +132,10 @@ func (c *armCounts) add(offerID string) *armCount {
 		}
 		if c.full(*old) {
 			return &c.others
+		}
+		if c.many(*old) {
+			c.own++
+			c.shared.Add(1)
 		}
 		all, bytes = maps.Clone(*old), c.bytes.Load()
 	}
@@ -131,7 +156,7 @@ func (t *Track) Choose(chosen string, n int, candidate func(i int) (offerID stri
 		return
 	}
 	if t.arms.Load() == nil {
-		t.arms.CompareAndSwap(nil, new(armCounts))
+		t.arms.CompareAndSwap(nil, &armCounts{shared: t.sharedArms})
 	}
 	c := t.arms.Load()
 	if n < 2 {
@@ -191,9 +216,7 @@ func (c *armCounts) take(today Date) (arms []ArmCount) {
 	take("", &c.others)
 	slices.SortFunc(arms, func(a, b ArmCount) int { return strings.Compare(a.OfferID, b.OfferID) })
 	if c.taken != today && c.full(*all) {
-		c.mu.Lock()
-		c.counts.Store(nil)
-		c.mu.Unlock()
+		c.forget()
 	}
 	c.taken = today
 	return arms

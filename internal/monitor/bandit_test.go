@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -256,7 +257,7 @@ func TestBanditsAreNotJudgedByTheirScores(t *testing.T) {
 
 func TestArmsAreCounted(t *testing.T) {
 	r := NewRecorder(64, DefaultWindow)
-	track := r.Track("t", "m")
+	track := r.Track("t", "t", "m")
 	ids := []string{"a", "b", "c"}
 	candidate := func(i int) string { return ids[i] }
 	track.Choose("b", 3, candidate)
@@ -283,7 +284,7 @@ func TestArmsAreCounted(t *testing.T) {
 // What many choose at a time is all counted, and arms beyond the bound together.
 func TestArmsAreCountedConcurrently(t *testing.T) {
 	r := NewRecorder(64, DefaultWindow)
-	track := r.Track("t", "m")
+	track := r.Track("t", "t", "m")
 	const arms, each, workers = MaxArms + 40, 50, 4
 	var all sync.WaitGroup
 	for range workers {
@@ -325,7 +326,7 @@ func TestArmsAreCountedConcurrently(t *testing.T) {
 
 func TestChooseAllocs(t *testing.T) {
 	r := NewRecorder(64, DefaultWindow)
-	track := r.Track("t", "m")
+	track := r.Track("t", "t", "m")
 	ids := []string{"a", "b", "c"}
 	track.Choose("a", 3, func(i int) string { return ids[i] })
 	if n := testing.AllocsPerRun(1000, func() { track.Choose("b", 3, func(i int) string { return ids[i] }) }); n != 0 {
@@ -338,7 +339,7 @@ func BenchmarkChoose(b *testing.B) {
 	for i := range ids {
 		ids[i] = fmt.Sprintf("offer-%d", i)
 	}
-	track := NewRecorder(64, DefaultWindow).Track("t", "m")
+	track := NewRecorder(64, DefaultWindow).Track("t", "t", "m")
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		track.Choose(ids[i%len(ids)], len(ids), func(i int) string { return ids[i] })
@@ -370,7 +371,7 @@ func TestABeliefThatTheWeekContradicts(t *testing.T) {
 }
 
 func TestLongIDsOfArmsAreBounded(t *testing.T) {
-	var c armCounts
+	c := armCounts{shared: new(atomic.Int64)}
 	for i := range MaxArms {
 		c.of(fmt.Sprintf("%01024d", i))
 	}
@@ -435,7 +436,7 @@ func TestNoVerdictAmongOffersForDifferentCustomers(t *testing.T) {
 	} {
 		for range 100 {
 			r, store := NewRecorder(64, DefaultWindow), NewStore()
-			track := r.Track("t", "m")
+			track := r.Track("t", "t", "m")
 			for i := range 4000 {
 				offers := c.others
 				if c.may(i) {

@@ -40,7 +40,7 @@ type market struct {
 func (m market) run(seed uint64) (opened, closed []int) {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	store, recorder := NewStore(), NewRecorder(cmp.Or(m.places, 1<<16), max(DefaultWindow, int64(m.window)*int64(hourMs)))
-	track, midnight := recorder.Track("t", "m"), DateOf(noon).Start()
+	track, midnight := recorder.Track("t", "t", "m"), DateOf(noon).Start()
 	change := changeDay*24 + rng.IntN(24)
 	tastes := make([]float64, m.customers)
 	for i := range tastes {

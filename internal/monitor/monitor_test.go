@@ -49,7 +49,7 @@ func TestJoinedFiguresAgainstRows(t *testing.T) {
 	for _, scale := range []float64{1, 0.02} {
 		rng := rand.New(rand.NewPCG(2, 2))
 		r := NewRecorder(1<<16, DefaultWindow)
-		track := r.Track("t", "m")
+		track := r.Track("t", "t", "m")
 		var rows []learn.Scored
 		for i := range 20_000 {
 			score := scale * rng.Float64()
@@ -162,9 +162,9 @@ func TestJoin(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			r := NewRecorder(64, DefaultWindow)
-			r.Track("t", "b")
+			r.Track("t", "t", "b")
 			for _, s := range c.served {
-				track := r.Track("t", s.model)
+				track := r.Track("t", "t", s.model)
 				track.Serve(track.Subject(s.decision, s.customer), decision.Time(s.at), s.offer, 0.25, 0)
 			}
 			if other := c.o; r.Join("other", &other, 0, yes) {
@@ -187,7 +187,7 @@ func TestJoin(t *testing.T) {
 // scales the counts; when the load goes, the sample grows again.
 func TestSampling(t *testing.T) {
 	r := NewRecorder(1<<14, DefaultWindow)
-	track := r.Track("t", "m")
+	track := r.Track("t", "t", "m")
 	const customers, offers = 50_000, 4
 	for i := range customers {
 		s := track.Subject("", fmt.Sprint(i))
@@ -232,7 +232,7 @@ func TestSampling(t *testing.T) {
 // Customers who come again and again fill no table that has room for them.
 func TestNoSamplingWithoutNeed(t *testing.T) {
 	r := NewRecorder(1<<14, DefaultWindow)
-	track := r.Track("t", "m")
+	track := r.Track("t", "t", "m")
 	for range 50 {
 		for i := range 512 { // a quarter of the places
 			s := track.Subject("", fmt.Sprint(i))
@@ -263,7 +263,7 @@ func TestTornPlacesAreNobodys(t *testing.T) {
 
 func TestServeAllocs(t *testing.T) {
 	r := NewRecorder(1<<10, DefaultWindow)
-	track := r.Track("t", "m")
+	track := r.Track("t", "t", "m")
 	track.Serve(Subject{}, noon, "", 0.5, 0)
 	if n := testing.AllocsPerRun(1000, func() {
 		s := track.Subject("", "customer-1")
@@ -278,7 +278,7 @@ func TestServeAllocs(t *testing.T) {
 
 func TestForget(t *testing.T) {
 	r := NewRecorder(64, DefaultWindow)
-	track := r.Track("t", "m")
+	track := r.Track("t", "t", "m")
 	o := decision.Outcome{CustomerID: "c", OfferID: "o", At: int64(noon)}
 	track.Serve(track.Subject("", "c"), noon, "o", 0.5, 0)
 	r.Join("t", &o, 0, yes)
@@ -439,7 +439,7 @@ func BenchmarkServe(b *testing.B) {
 		for _, n := range []int{1, 20} {
 			b.Run(fmt.Sprintf("customers=%d/offers=%d", customers, n), func(b *testing.B) {
 				r := NewRecorder(DefaultScores, DefaultWindow)
-				track := r.Track("t", "m")
+				track := r.Track("t", "t", "m")
 				b.ReportAllocs()
 				for i := 0; b.Loop(); i++ {
 					track.ServeRanking(track.Subject("", ids[i%customers]), noon, n, func(rank int) (string, float64) {
@@ -457,7 +457,7 @@ func BenchmarkJoin(b *testing.B) {
 	const customers = 1 << 14
 	ids := make([]string, customers)
 	r := NewRecorder(DefaultScores, DefaultWindow)
-	track := r.Track("t", "m")
+	track := r.Track("t", "t", "m")
 	for i := range ids {
 		ids[i] = fmt.Sprintf("customer-%d", i)
 		track.Serve(track.Subject("", ids[i]), noon, "o", 0.5, 0)

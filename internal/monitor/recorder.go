@@ -24,13 +24,14 @@ const DefaultWindow = millisecondsADay
 type Recorder struct {
 	table *table
 
-	mu      sync.Mutex
-	tracks  map[string]*Track // by model
-	slots   []*Track          // nil: free
-	next    int               // where to look for a free one
-	pending map[pendingKey]*pendingDay
-	open    map[openKey]*pendingDay
-	joined  uint64
+	mu         sync.Mutex
+	tracks     map[string]*Track // by model
+	slots      []*Track          // nil: free
+	next       int               // where to look for a free one
+	pending    map[pendingKey]*pendingDay
+	open       map[openKey]*pendingDay
+	joined     uint64
+	sharedArms map[string]*atomic.Int64 // by owner; see armCounts
 }
 
 type pendingKey struct {
@@ -60,7 +61,7 @@ type pendingDay struct {
 func NewRecorder(scores int, window int64) *Recorder {
 	return &Recorder{
 		table: newTable(scores, min(window, MaxWindow)), tracks: map[string]*Track{}, pending: map[pendingKey]*pendingDay{},
-		open: map[openKey]*pendingDay{},
+		open: map[openKey]*pendingDay{}, sharedArms: map[string]*atomic.Int64{},
 	}
 }
 
@@ -68,13 +69,14 @@ func NewRecorder(scores int, window int64) *Recorder {
 type Track struct {
 	Tenant, Model string
 
-	recorder *Recorder
-	slot     uint32
-	hash     uint64                         // of the tenant
-	scores   atomic.Pointer[[]*scoreCounts] // one, or manyCopies; nil: never served
-	first    atomic.Int64                   // when this process first served the model
-	arms     atomic.Pointer[armCounts]      // nil: it never chose
-	asked    atomic.Uint64                  // decisions of an endpoint; the upper half has the degraded ones
+	recorder   *Recorder
+	sharedArms *atomic.Int64
+	slot       uint32
+	hash       uint64                         // of the tenant
+	scores     atomic.Pointer[[]*scoreCounts] // one, or manyCopies; nil: never served
+	first      atomic.Int64                   // when this process first served the model
+	arms       atomic.Pointer[armCounts]      // nil: it never chose
+	asked      atomic.Uint64                  // decisions of an endpoint; the upper half has the degraded ones
 }
 
 // scoreCounts are counts of scores. Those of a busy model have several copies, so that
@@ -90,8 +92,8 @@ const (
 )
 
 // Track returns the track of a model, a new one when it has none. nil: more
-// models than slots, whose scores are not recorded.
-func (r *Recorder) Track(tenant, model string) *Track {
+// models than slots, whose scores are not recorded. The owner of a sandbox is its tenant.
+func (r *Recorder) Track(owner, tenant, model string) *Track {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if t := r.tracks[model]; t != nil {
@@ -105,7 +107,10 @@ func (r *Recorder) Track(tenant, model string) *Track {
 	} else {
 		r.slots = append(r.slots, nil)
 	}
-	t := &Track{Tenant: tenant, Model: model, recorder: r, slot: uint32(slot), hash: mix(r.table.subject(0, 0, tenant))}
+	if r.sharedArms[owner] == nil {
+		r.sharedArms[owner] = new(atomic.Int64)
+	}
+	t := &Track{Tenant: tenant, Model: model, sharedArms: r.sharedArms[owner], recorder: r, slot: uint32(slot), hash: mix(r.table.subject(0, 0, tenant))}
 	r.slots[slot], r.tracks[model] = t, t
 	return t
 }
@@ -130,6 +135,7 @@ func (r *Recorder) Forget(model string) {
 		return
 	}
 	delete(r.tracks, model)
+	t.arms.Load().forget()
 	r.slots[t.slot] = nil
 	maps.DeleteFunc(r.open, func(key openKey, _ *pendingDay) bool { return key.track == t })
 	for key := range r.pending {

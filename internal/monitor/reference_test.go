@@ -29,7 +29,7 @@ func TestFiguresEqualTheReference(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.Name, func(t *testing.T) {
 			r := NewRecorder(1<<14, DefaultWindow)
-			track := r.Track("t", "m")
+			track := r.Track("t", "t", "m")
 			for i, score := range c.Scores {
 				customer := fmt.Sprint(i)
 				track.Serve(track.Subject("", customer), noon, "o", score, 0)

@@ -282,3 +282,51 @@ func TestSilenceThatIsSentAgainIsRecordedOnce(t *testing.T) {
 		}
 	})
 }
+
+// The decision stays open for a model that gives the answer no weight. The others have their label.
+func TestTheWeightsOfOneModelChangeNoOther(t *testing.T) {
+	t.Parallel()
+	withBothIDs(t, func(t *testing.T, clientIDs bool) {
+		const silence = `{"reward":{"silence":"negative"}}`
+		n := fresh(t, quick).naming(clientIDs)
+		m := n.model("m", decision.EpsilonGreedy, "family", `"f"`, "learningConfig", silence)
+		other := n.model("other", decision.EpsilonGreedy, "family", `"f"`, "learningConfig", silence, "outcomeWeights", `{"click":0,"dismiss":0}`)
+		var ids []string
+		for i := range 100 {
+			id, _ := n.decide(m.ID, fmt.Sprint("c", i), travel)
+			if ids = append(ids, id); i < 60 {
+				n.respond(id, []string{"click", "dismiss"}[i/40])
+			}
+		}
+		for i, id := range ids[:30] {
+			for i == 25 && n.Outcomes.Counted.Load() < 60 && n.ctx.Err() == nil { // now it knows how soon customers buy
+				n.Outcomes.CountSilence(n.ctx, now()+learn.DefaultRewardWindow*9/10)
+			}
+			n.respond(id, "convert")
+		}
+		n.Outcomes.RecordSilence(n.ctx, now()+2*learn.DefaultRewardWindow)
+		for id, rate := range map[string]float64{m.ID: 0.4, other.ID: 0.3} {
+			if state := n.state(id); !strings.Contains(state, `"totalPulls":100`) || math.Abs(n.expects(id)-rate) > 0.01 {
+				t.Errorf("got %s, want 100 decisions with the rate %v", state, rate)
+			}
+		}
+	})
+}
+
+func TestSilenceIsRecordedOnceInTurns(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, quick)
+	if _, _, err := n.Access.CreateTenant(n.ctx, core.Write{}, "other", "Other"); err != nil {
+		t.Fatal(err)
+	}
+	m := n.model("m", decision.EpsilonGreedy, "learningConfig", `{"reward":{"silence":"negative"}}`)
+	for i := range 200 {
+		if id, _ := n.decide(m.ID, fmt.Sprint("c", i), travel); i%5 == 0 {
+			n.respond(id, "accept")
+		}
+	}
+	n.Outcomes.RecordSilenceInTurns(n.ctx, now()+2*learn.DefaultRewardWindow, time.Nanosecond)
+	if rows, state := n.history(), n.state(m.ID); len(rows) != 200 || !strings.Contains(state, `"totalPulls":200`) {
+		t.Errorf("got %d interactions and the state %s, want 200", len(rows), state)
+	}
+}

@@ -45,6 +45,9 @@ const levelRejoin = 14
 // levelReopened is the level of the log from which a decision is marked if an undo has opened it again.
 const levelReopened = 16
 
+// levelEarlyLabels is the level of the log from which a provisional silence is not for models that have a label.
+const levelEarlyLabels = 24
+
 // levelShown is the level of the log from which a decision has the time of its impression.
 const levelShown = 16
 
@@ -277,15 +280,16 @@ func (m *Memory) AnsweredEarly(tenantNumber uint32, o *decision.Outcome) bool {
 	return a != nil && a.marks&early != 0
 }
 
-// BeforeRepetition returns the kinds of the outcomes that the decision of a provisional silence had
-// when its ranking was repeated. The node that ranked again may not know of them. The engine's own ids
-// are never repeated.
-func (m *Memory) BeforeRepetition(tenantNumber uint32, o *decision.Outcome, level uint8) []decision.OutcomeKind {
+// BeforeSilence returns the kinds of the outcomes that the decision of a provisional silence had
+// before: an answer to which some model gives no weight, or those before its ranking was repeated.
+// The engine's own ids are never repeated.
+func (m *Memory) BeforeSilence(tenantNumber uint32, o *decision.Outcome, level uint8) []decision.OutcomeKind {
 	t := m.tenants[tenantNumber]
-	if _, unique := decision.ParseDecisionID(o.DecisionID); t == nil || unique || level < LevelRepeated {
+	_, unique := decision.ParseDecisionID(o.DecisionID)
+	if t == nil || unique && level < levelEarlyLabels || level < LevelRepeated {
 		return nil
 	}
-	if a, _ := t.find(o); a != nil && (a.marks&early != 0 || a.at < decision.Time(o.At)) {
+	if a, _ := t.find(o); a != nil && (a.marks&early != 0 || !unique && a.at < decision.Time(o.At)) {
 		return t.kindsOf(a.had)
 	}
 	return nil

@@ -74,7 +74,7 @@ func (m *Machine) recordOne(ctx *entryContext, h *command.Header, t *tenantRunti
 		if pending.Keyed(o.DecisionID) && m.Labels.CountsAgain(t.Ordinal, o, ctx.at, level) {
 			return OutcomeResult{Duplicate: true}
 		}
-		o.Earlier = m.Labels.BeforeRepetition(t.Ordinal, o, level)
+		o.Earlier = m.Labels.BeforeSilence(t.Ordinal, o, level)
 		m.count(ctx, t, o, false)
 		return OutcomeResult{} // nothing happened that the history could have
 	}

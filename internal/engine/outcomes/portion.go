@@ -3,6 +3,7 @@ package outcomes
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/praetor-engine/praetor/internal/admission"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -28,11 +29,15 @@ func (c cost) exceeds(limit cost) bool { return c.weights > limit.weights || c.l
 
 // record proposes the outcomes that have no error, in portions that other tenants need
 // not wait long for. Once some have results, what goes wrong is the error of the rest.
-func (s *Outcomes) record(ctx context.Context, w *core.Write, outcomes []Input, checked []Result, valid int) (results []Result, receipt core.Receipt, _ error) {
+// After until, if that is set, it is errTurnOver.
+func (s *Outcomes) record(ctx context.Context, w *core.Write, outcomes []Input, checked []Result, valid int, until time.Time) (results []Result, receipt core.Receipt, _ error) {
 	s.reportLossesFirst(ctx)
 	families := familiesOf(outcomes)
 	for len(results) < valid {
-		end, recorded, r, err := s.proposePortion(ctx, w, families, outcomes, checked)
+		end, recorded, r, err := 0, []Result(nil), core.Receipt{}, errTurnOver
+		if len(results) == 0 || until.IsZero() || time.Now().Before(until) {
+			end, recorded, r, err = s.proposePortion(ctx, w, families, outcomes, checked)
+		}
 		switch {
 		case err != nil && len(results) == 0:
 			return nil, r, err

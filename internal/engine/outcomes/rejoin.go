@@ -65,7 +65,7 @@ func (s *Outcomes) rejoinTenant(ctx context.Context, t *catalogue.Tenant, after,
 	var decisions []pending.Match
 	var outcomes []*decision.Outcome
 	propose := func() error {
-		errs := s.proposeJoined(ctx, decisions, func(i int) decision.Outcome { return rejoinOf(outcomes[i], s.Level()) })
+		errs := s.proposeJoined(ctx, nil, decisions, func(i int) decision.Outcome { return rejoinOf(outcomes[i], s.Level()) })
 		decisions, outcomes = decisions[:0], outcomes[:0]
 		return cmp.Or(errs...)
 	}

@@ -3,6 +3,7 @@ package outcomes
 import (
 	"context"
 	"fmt"
+	"time"
 	"unicode/utf8"
 
 	"github.com/praetor-engine/praetor/internal/admission"
@@ -68,7 +69,7 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 	}
 	s.experiments.Reporter.FlushFor(ctx, w.Principal.TenantID, outcomes)
 	s.markLost(ctx, t.ID, outcomes, now)
-	results, receipt, err := s.record(ctx, &w, outcomes, dst[from:], valid)
+	results, receipt, err := s.record(ctx, &w, outcomes, dst[from:], valid, time.Time{})
 	if err != nil {
 		return dst[:from], receipt, err
 	}

@@ -3,6 +3,7 @@ package outcomes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -22,6 +23,39 @@ import (
 // RecordSilence records the decisions of this node that are silent at a steady time (see
 // pending.Moment). What cannot be recorded now is recorded later.
 func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
+	s.RecordSilenceInTurns(ctx, now, turnTime)
+}
+
+// RecordSilenceInTurns is RecordSilence with turns of a length.
+func (s *Outcomes) RecordSilenceInTurns(ctx context.Context, now decision.Time, length time.Duration) {
+	for began, again := time.Now(), true; again && ctx.Err() == nil; {
+		turns := newTurns(length)
+		s.recordSilence(ctx, now+decision.Time(time.Since(began).Milliseconds()), turns)
+		again = turns.anyOver()
+	}
+}
+
+// turns has the time that the recording of each tenant's silence took. After its turn the other
+// tenants come first: their rates are too high while their silence waits.
+type turns struct {
+	length time.Duration
+	spent  map[uint32]time.Duration
+}
+
+func newTurns(length time.Duration) *turns { return &turns{length, map[uint32]time.Duration{}} }
+
+const turnTime = time.Second
+
+var errTurnOver = errors.New("the silence of other tenants comes first")
+
+func (t *turns) over(tenant uint32) bool { return t != nil && t.spent[tenant] >= t.length }
+
+func (t *turns) anyOver() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(t.spent)), t.over)
+}
+
+// recordSilence gives each tenant one turn.
+func (s *Outcomes) recordSilence(ctx context.Context, now decision.Time, turns *turns) {
 	if s.Ready() != nil || !s.resume() { // outcomes that are in the log may not be known here yet
 		return
 	}
@@ -41,7 +75,7 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 			}
 			return
 		}
-		if err := s.ProposeSilence(ctx, &due); err != nil {
+		if err := s.proposeSilence(ctx, &due, turns); err != nil {
 			s.Log.Debug().Err(err).Int("decisions", len(due.Silent)).Msg("the silence of decisions waits to be recorded")
 			for i := range due.Silent {
 				waiting[due.Silent[i].Tenant] = true
@@ -58,7 +92,11 @@ func (s *Outcomes) RecordSilence(ctx context.Context, now decision.Time) {
 // ProposeSilence records the silent decisions. After an error, those that were recorded are not
 // due again, and due has only the others.
 func (s *Outcomes) ProposeSilence(ctx context.Context, due *pending.Due) error {
-	errs := s.proposeJoined(ctx, due.Silent, func(i int) decision.Outcome {
+	return s.proposeSilence(ctx, due, nil)
+}
+
+func (s *Outcomes) proposeSilence(ctx context.Context, due *pending.Due, turns *turns) error {
+	errs := s.proposeJoined(ctx, turns, due.Silent, func(i int) decision.Outcome {
 		return decision.Outcome{Type: decision.NoResponse, At: int64(due.Silent[i].At + due.Window)}
 	})
 	failure := cmp.Or(errs...)
@@ -80,8 +118,8 @@ func (s *Outcomes) ProposeSilence(ctx context.Context, due *pending.Due) error {
 }
 
 // proposeJoined records an outcome for each of the decisions, tenant by
-// tenant. It returns an error for each: nil unless it is worth trying again.
-func (s *Outcomes) proposeJoined(ctx context.Context, decisions []pending.Match, outcomeOf func(i int) decision.Outcome) []error {
+// tenant. It returns an error for each: nil unless it is worth trying again. turns may be nil.
+func (s *Outcomes) proposeJoined(ctx context.Context, turns *turns, decisions []pending.Match, outcomeOf func(i int) decision.Outcome) []error {
 	tenants := map[string][]int{}
 	present := s.Machine.Directory.Tenants()
 	for i := range decisions {
@@ -89,6 +127,9 @@ func (s *Outcomes) proposeJoined(ctx context.Context, decisions []pending.Match,
 			continue // the tenant was deleted, and another may have its id
 		}
 		tenants[decisions[i].TenantID] = append(tenants[decisions[i].TenantID], i)
+	}
+	if len(present) < 2 {
+		turns = nil
 	}
 	errs := make([]error, len(decisions))
 	for id, places := range tenants {
@@ -99,8 +140,7 @@ func (s *Outcomes) proposeJoined(ctx context.Context, decisions []pending.Match,
 			s.complete(id, &o, &decisions[i])
 			outcomes[k].Outcome = o
 		}
-		w := core.Write{Principal: core.Principal{TenantID: id}}
-		results, _, err := s.record(ctx, &w, outcomes, make([]machine.OutcomeResult, len(outcomes)), len(outcomes))
+		results, err := s.recordInTurn(ctx, turns, id, present[id].Ordinal, outcomes)
 		if decision.KindOf(err) == decision.KindTooLarge { // an older build remembered them
 			s.Log.Warn().Err(err).Str("tenant", id).Int("decisions", len(places)).Msg("the silence of very large decisions is not recorded")
 			continue
@@ -127,6 +167,22 @@ func (s *Outcomes) proposeJoined(ctx context.Context, decisions []pending.Match,
 		}
 	}
 	return errs
+}
+
+func (s *Outcomes) recordInTurn(ctx context.Context, turns *turns, tenantID string, tenant uint32, outcomes []Input) ([]Result, error) {
+	if turns.over(tenant) {
+		return nil, errTurnOver
+	}
+	began, until := time.Now(), time.Time{}
+	if turns != nil {
+		until = began.Add(turns.length - turns.spent[tenant])
+	}
+	w := core.Write{Principal: core.Principal{TenantID: tenantID}}
+	results, _, err := s.record(ctx, &w, outcomes, make([]Result, len(outcomes)), len(outcomes), until)
+	if turns != nil && err == nil {
+		turns.spent[tenant] += time.Since(began)
+	}
+	return results, err
 }
 
 // maxProvisional is how many silent decisions count by one request to the log.
@@ -158,7 +214,7 @@ func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
 		if len(silent) == 0 {
 			return
 		}
-		errs := s.proposeJoined(context.WithoutCancel(ctx), silent, func(i int) decision.Outcome {
+		errs := s.proposeJoined(context.WithoutCancel(ctx), newTurns(turnTime), silent, func(i int) decision.Outcome {
 			return decision.Outcome{Type: decision.NoResponse, Provisional: true, At: int64(silent[i].At)}
 		})
 		for i, err := range errs {

@@ -15,6 +15,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/optimizations"
+	"github.com/praetor-engine/praetor/internal/engine/outcomes"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/pending"
@@ -257,4 +258,30 @@ func TestRewardsForManyOptimizationsMustFitTheQuota(t *testing.T) {
 		t.Errorf("%d rewards: got %v, want tenant_memory", len(events), err)
 	}
 	n.ingest(true, events[:50])
+}
+
+func TestTheLargestHistoryLeavesTheRestOfTheDisk(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	n.record(mixed(500)...)
+	if err := n.Node.Snapshot(n.ctx); err != nil { // the rows go to the disk
+		t.Fatal(err)
+	}
+	s := outcomes.New(n.Core, n.Registry, n.Experiments, n.local.pending, n.local.progress, n.local.decisions) // no task shows it the real disk
+	f := func(name, tenant string, size, free uint64, refused bool) {
+		t.Helper()
+		s.WatchDisk(size, free)
+		w := core.Write{Principal: core.Principal{TenantID: tenant}}
+		if _, _, err := s.Respond(n.ctx, w, now(), mixed(1), nil); (err != nil) != refused {
+			t.Errorf("%s: got %v, want refused: %v", name, err, refused)
+		}
+	}
+	f("alone", n.tenant, 1000, 150, false)
+	if _, _, err := n.Access.CreateTenant(n.ctx, core.Write{}, "other", "Other"); err != nil {
+		t.Fatal(err)
+	}
+	f("the largest", n.tenant, 1000, 150, true)
+	f("its neighbour", "other", 1000, 150, false)
+	f("with room", n.tenant, 1000, 250, false)
+	f("other files fill the disk", n.tenant, 1<<40, 150, false)
 }

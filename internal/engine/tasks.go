@@ -108,6 +108,10 @@ func (e *Engine) periodicTasks() []*task {
 		{name: "count_silence", interval: outcomes.CountInterval, begin: steady(e.Outcomes.CountSilence)},
 		{name: "silence", interval: time.Second, begin: steady(e.Outcomes.RecordSilence)},
 		{name: "outages", interval: outcomes.OutageInterval, begin: always(func(context.Context, time.Time) { outages.Look(e.DecisionTime(), e.TakesWrites() == nil) })},
+		{name: "disk", interval: time.Second, begin: always(func(context.Context, time.Time) {
+			s := e.Node.Status()
+			e.Outcomes.WatchDisk(s.DiskBytes, s.DiskFree)
+		})},
 		{name: "absent_nodes", interval: 2 * time.Second, begin: at(outcomes.NewAbsences(e.Outcomes).Look)},
 		{name: "lake", interval: min(time.Second, e.config.Lake.Every), leader: true, begin: func() work { return lakes.NewWriter(e.Lakes).Look }},
 		{name: "lake_decisions", interval: e.config.Lake.Every, begin: always(func(ctx context.Context, _ time.Time) { e.Lakes.ShipDecisions(ctx) })},

@@ -65,3 +65,18 @@ func (s *Store) SummaryBytes(tenant uint32) int64 {
 	}
 	return 0
 }
+
+// DiskBytes estimates what a tenant's interactions take on disk, without the newest ones; 0 if that is not known.
+func (s *Store) DiskBytes(tenant uint32) uint64 {
+	im, err := s.acquire()
+	if err != nil {
+		return 0
+	}
+	defer im.done()
+	t := im.tenant(tenant)
+	if t == nil {
+		return 0
+	}
+	bytes, _ := im.db.EstimateDiskUsage(spaceRange(kindRow, t.space))
+	return bytes
+}

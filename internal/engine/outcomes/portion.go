@@ -92,8 +92,11 @@ func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, families i
 	return p.end, results, receipt, err
 }
 
-// admit refuses outcomes that the memory has no room for. See overQuota for what it notes.
+// admit refuses outcomes that the disk or the memory has no room for. See overQuota for what it notes.
 func (s *Outcomes) admit(tenant string, first *Input, bytes int64) error {
+	if err := s.checkDisk(tenant); err != nil {
+		return err
+	}
 	err := s.Memory.Admit(tenant, bytes)
 	switch {
 	case first.Type == decision.NoResponse || first.Original != nil: // not from a client

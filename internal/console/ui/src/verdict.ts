@@ -78,6 +78,8 @@ export function against(e: any, r: any, modelId: string): string {
   if (v.daysWarning?.rival.variant === v.variant) return `is behind in its ${isOpen(e) ? "" : "last "}test, but some days put that in doubt`;
   if (v.sharedLearningWarning && v.sharedLearning && agreed(v) < 0) return "is behind in a test that may be unfair to it";
   if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
+  const turn = isOpen(e) && lastDays(r);
+  if (turn && turn.variant === v && share(turn.a) < share(turn.b)) return "is behind on the last days of its test";
   return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
 }
 
@@ -379,10 +381,8 @@ export function finding(o: any, results?: any): Conclusion {
     };
   }
   const w = results?.winner;
-  const said = live && (w?.days_warning ? doubtfulDays(o, results) : collapsed(o, results));
-  if (said) {
-    return { answer: `Not decided: ${said.found}`, text: `${said.text} ${text}`, decided: false, broken: true };
-  }
+  const said = w?.days_warning ? live && doubtfulDays(o, results) : collapsed(o, results);
+  if (said) return { answer: `${live ? "Not decided" : ended}: ${said.found}`, text: `${said.text} ${text}`, decided: false, broken: live };
   if (live && w?.visits_warning) {
     const remedy = o.training_data_config.attribution.type === "first_touch" ? "" : " To compare visitors, ask whoever made it for a new one with “first_touch”.";
     return {

@@ -1,11 +1,6 @@
 package outcomes
 
-import (
-	"fmt"
-
-	"github.com/praetor-engine/praetor/cluster"
-	"github.com/praetor-engine/praetor/internal/decision"
-)
+import "github.com/praetor-engine/praetor/internal/engine/core"
 
 // A full disk stops all writes, also the deletion of the key that filled it. So shortly before, the
 // outcomes of the tenant with the largest history are refused alone.
@@ -36,6 +31,5 @@ func (s *Outcomes) checkDisk(tenant string) error {
 	if largest := s.largest.Load(); largest == nil || *largest != s.Owner(tenant) {
 		return nil
 	}
-	return &decision.Error{Kind: decision.KindUnavailable, Reason: cluster.ReasonDiskFull, Msg: fmt.Sprintf(
-		"the disk of node %s is nearly full, and this tenant has the largest history; nothing was written: ask the operator for room", s.NodeID)}
+	return core.ErrDiskShare
 }

@@ -129,6 +129,8 @@ type VariantResult struct {
 	// DaysWarning is nil unless some days put the comparison with the champion in doubt. Anytime is then
 	// not conclusive, and the variant is not promoted.
 	DaysWarning *DaysWarning `json:"daysWarning,omitempty"`
+	// LastDays is nil unless the earlier days hide a difference. It is no verdict.
+	LastDays *LastDays `json:"lastDays,omitempty"`
 	// EarlyUntil is set where yeses that are still to come could change the comparison with the champion. Anytime
 	// is then not conclusive. It is the latest time at which that ends.
 	EarlyUntil Time `json:"earlyUntil,omitzero"`
@@ -201,12 +203,20 @@ func (w *DaysWarning) String() string {
 
 // The reasons of a DaysWarning.
 const (
-	DaysBehind  = "leader_behind" // the leader is clearly behind on the last days
-	DaysFell    = "rival_fell"    // the rival's rate alone fell on these days, and the other days show no winner
-	DaysMissing = "rival_missing" // the rival lacks answers on these days, and the other days show no winner; only in experiments
-	DaysFaded   = "lead_faded"    // the lead is clearly smaller on the last days, and these show no winner; only in experiments
-	DaysValue   = "value_changed" // DaysBehind or DaysFell, of what a sample earns; only in experiments
+	DaysBehind    = "leader_behind" // the leader is clearly behind on the last days
+	DaysFell      = "rival_fell"    // the rival's rate alone fell on these days, and the other days show no winner
+	DaysMissing   = "rival_missing" // the rival lacks answers on these days, and the other days show no winner; only in experiments
+	DaysFaded     = "lead_faded"    // the lead is clearly smaller on the last days, and these show no winner; only in experiments
+	DaysValue     = "value_changed" // DaysBehind or DaysFell, of what a sample earns; only in experiments
+	DaysCollapsed = "leader_fell"   // the leader's rate has halved, and the rival's is not shown to have fallen; only in optimizations
 )
+
+// LastDays are the newest days of an experiment, on which a challenger clearly differs from the champion.
+type LastDays struct {
+	From         Date    `json:"from"`
+	Rate         float64 `json:"rate"`
+	ChampionRate float64 `json:"championRate"`
+}
 
 // DaysOfVariant is what a variant had on the days of a warning.
 type DaysOfVariant struct {
@@ -275,6 +285,8 @@ func (v *VariantResult) verdict() string {
 		return ofRate + ", values are missing"
 	case v.ValueInDoubt():
 		return ofRate + ", uncounted values put its value in doubt"
+	case v.LastDays != nil && (v.Value == nil || v.Value.Anytime.Direction() == 0):
+		return "not decided, but the last days differ"
 	case v.Value == nil || v.Value.Anytime.Direction() == rate:
 		return [...]string{"no difference yet", "better", "worse"}[rate]
 	}

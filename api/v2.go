@@ -137,7 +137,7 @@ type ContextWinner struct {
 
 // WinnerDaysWarning names the days that put a winner in doubt.
 type WinnerDaysWarning struct {
-	Reason string      `json:"reason"` // DaysBehind or DaysFell
+	Reason string      `json:"reason"` // DaysBehind, DaysFell or DaysCollapsed
 	From   Date        `json:"from"`
 	To     Date        `json:"to"`     // included
 	Leader RatesOfDays `json:"leader"` // the winner
@@ -151,6 +151,9 @@ func (w *WinnerDaysWarning) String() string {
 	found := fmt.Sprintf("variant %d is behind variant %d: %.4f against %.4f", w.Leader.Number, w.Rival.Number, w.Leader.Rate, w.Rival.Rate)
 	if w.Reason == DaysFell {
 		found = fmt.Sprintf("variant %d has %.4f, and %.4f on its other days", w.Rival.Number, w.Rival.Rate, w.Rival.OtherRate)
+	}
+	if w.Reason == DaysCollapsed {
+		found = fmt.Sprintf("variant %d has fallen from %.4f to %.4f, below the %.4f that variant %d had before", w.Leader.Number, w.Leader.OtherRate, w.Leader.Rate, w.Rival.OtherRate, w.Rival.Number)
 	}
 	for factor, level := range w.Context {
 		found += fmt.Sprintf(", where %s is %v", factor, level)

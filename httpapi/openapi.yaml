@@ -5152,7 +5152,7 @@ components:
       description: "days that put a winner in doubt, by all exposures so far; absent if there are none, and where the observations are in a warehouse. The leader is a winner of the last training. In a cmab the rates are those of the contexts in which it wins"
       required: [reason, from, to, leader, rival]
       properties:
-        reason: {type: string, enum: [leader_behind, rival_fell], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its rewards got lost, and the other days do not show that the leader is better"}
+        reason: {type: string, enum: [leader_behind, rival_fell, leader_fell], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its rewards got lost, and the other days do not show that the leader is better. leader_fell: the rate of the winner of all contexts fell to less than half on the last days, and below what the rival had before; the rival is not shown to have fallen, and its rate is 0 if it had no exposures on these days"}
         from: {type: string, format: date}
         to: {type: string, format: date, description: included}
         context: {type: object, additionalProperties: true, description: "a context factor and its level, if the warning and its rates are of these visitors alone"}
@@ -5160,7 +5160,7 @@ components:
         rival: {$ref: "#/components/schemas/V2RatesOfDays"}
     V2RatesOfDays:
       type: object
-      description: "what an exposure of a variant brought. Each day has the same weight for leader and rival"
+      description: "what an exposure of a variant brought. Each day has the same weight for leader and rival, except with leader_fell"
       required: [variant_number, rate, other_rate]
       properties:
         variant_number: {type: integer, format: int64, minimum: 1}
@@ -7298,6 +7298,7 @@ components:
         value: {$ref: "#/components/schemas/VariantValue"}
         late: {$ref: "#/components/schemas/LateAnswers"}
         daysWarning: {$ref: "#/components/schemas/DaysWarning"}
+        lastDays: {$ref: "#/components/schemas/LastDays"}
         earlyUntil: {type: string, format: date-time, description: "present if yeses that are still to come could change the comparison with the champion, in a young experiment that ignores silence. `anytime` is then not conclusive. It is the latest time at which that ends; most verdicts come much sooner"}
         resetAt: {type: string, format: date-time, description: "when this variant's model, or the champion, was last reset, restored or replaced by hand, if most of that model's samples are of that day or before. `anytime` is then not conclusive, unless the experiment had ended; absent otherwise"}
         endpoint: {$ref: "#/components/schemas/EndpointDecisions"}
@@ -7333,6 +7334,14 @@ components:
         to: {type: string, format: date, description: included}
         leader: {$ref: "#/components/schemas/DaysOfVariant"}
         rival: {$ref: "#/components/schemas/DaysOfVariant"}
+    LastDays:
+      type: object
+      description: "present if a challenger without a verdict clearly differs from the champion on the newest days, and the earlier days hide that. It is no verdict: the yeses of one may just be slower"
+      required: [from, rate, championRate]
+      properties:
+        from: {type: string, format: date}
+        rate: {type: number, format: double}
+        championRate: {type: number, format: double}
     DaysOfVariant:
       type: object
       description: what a variant had on the days of a warning

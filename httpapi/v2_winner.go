@@ -51,11 +51,7 @@ func answerOfDoubt(d *optimization.Doubt) *api.WinnerDaysWarning {
 	rates := func(r optimization.Rates) api.RatesOfDays {
 		return api.RatesOfDays{Number: r.Variant + 1, Rate: r.Rate, OtherRate: r.Other}
 	}
-	w := &api.WinnerDaysWarning{Reason: api.DaysFell, From: d.From, To: d.To, Context: d.Context, Leader: rates(d.Leader), Rival: rates(d.Rival)}
-	if d.Behind {
-		w.Reason = api.DaysBehind
-	}
-	return w
+	return &api.WinnerDaysWarning{Reason: d.Reason, From: d.From, To: d.To, Context: d.Context, Leader: rates(d.Leader), Rival: rates(d.Rival)}
 }
 
 func answerPerVisitor(v optimization.PerVisitor) api.PerVisitor {

@@ -183,6 +183,9 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 		if v.DaysWarning != nil {
 			fmt.Fprintf(w, "\ndays         %s\n", v.DaysWarning)
 		}
+		if d := v.LastDays; d != nil {
+			fmt.Fprintf(w, "\nlast days    %s has %.4f since %s, and the champion %.4f; the earlier days hide that. Check that both work; the yeses of one may also be slower\n", v.Variant, d.Rate, d.From, d.ChampionRate)
+		}
 		if v.EarlyUntil != 0 {
 			fmt.Fprintf(w, "\ntoo early    %s: the variant that is behind may have customers who take longer to say yes; this check ends by %s\n", v.Variant, moment(v.EarlyUntil))
 		}

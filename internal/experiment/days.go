@@ -21,6 +21,9 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 		v := &r.Variants[i]
 		direction := v.Anytime.Direction()
 		if direction == 0 {
+			if i != champion && v.Variant != Holdout {
+				v.LastDays = r.lastDays(days, i, champion)
+			}
 			continue
 		}
 		leader, other := i, champion
@@ -51,6 +54,15 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 			undecide(v.Value.Anytime)
 		}
 	}
+}
+
+// lastDays looks for a difference that the earlier days hide.
+func (r *Results) lastDays(days []api.TrialDay, challenger, champion int) *api.LastDays {
+	d, found := r.pair(days, challenger, champion).Hidden()
+	if !found {
+		return nil
+	}
+	return &api.LastDays{From: days[d.End-1].Date, Rate: d.Leader.Inside.Rate(), ChampionRate: d.Rival.Inside.Rate()}
 }
 
 // CheckOrder looks for days that contradict which of several winners is the best. It comes after CheckDays and CheckValueDays.

@@ -266,3 +266,43 @@ func TestOrderOfWinnersAgainstTheTruth(t *testing.T) {
 		}
 	}
 }
+
+func TestLastDaysAgainstTheTruth(t *testing.T) {
+	const runs, days = 1000, 15
+	for _, c := range []struct {
+		name        string
+		challenger  course
+		firstLook   int
+		least, most int
+	}{
+		{"equal, a look every day", steady(0.15), 0, 0, 15},
+		{"behind, then ahead", steady(0.22).times(0.4, 0, 8), days - 1, 970, runs},
+		{"ahead, then behind", steady(0.21).times(0.4, 8, days), days - 1, 970, runs},
+	} {
+		p, rng, found := plan(t, "e", 0, 50_00, 50_00), rand.New(rand.NewPCG(9, 1)), 0
+		for range runs {
+			var history []api.TrialDay
+			counts := make([]Count, 3)
+			for day := range days {
+				var today [2]Count
+				for i, rate := range []float64{0.15, c.challenger(day)} {
+					today[i] = Count{Samples: 400, Positives: binomial(rng, 400, rate)}
+					counts[1+i].Samples += today[i].Samples
+					counts[1+i].Positives += today[i].Positives
+				}
+				history = slices.Insert(history, 0, trialDay(day, today[0], today[1]))
+				if day < c.firstLook {
+					continue
+				}
+				if _, v := checked(p, counts, history); v.LastDays != nil {
+					found += count((v.LastDays.Rate-v.LastDays.ChampionRate)*(c.challenger(day)-0.15) >= 0)
+					break
+				}
+			}
+		}
+		t.Logf("%s: %d of %d", c.name, found, runs)
+		if found < c.least || found > c.most {
+			t.Errorf("%s: %d of %d have lastDays, want %d to %d", c.name, found, runs, c.least, c.most)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/attribution"
 	"github.com/praetor-engine/praetor/internal/daycheck"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -15,7 +16,7 @@ const shownErrors = 3
 
 // Doubt names days that put a winner in doubt. Its rates are mean rewards of an exposure.
 type Doubt struct {
-	Behind        bool          // see daycheck.Doubt
+	Reason        string        // of api.WinnerDaysWarning
 	From, To      decision.Date // both included
 	Leader, Rival Rates
 	Context       map[string]any // nil, or a factor and its level: the doubt is of these visitors alone
@@ -32,10 +33,18 @@ type Rates struct {
 // Cost: O(days²) for each pair of a winner and a rival, of the days on which both were shown.
 func (p *Plan) CheckDays(trained *posterior.Trained, table *attribution.Table) *Doubt {
 	groups := table.Peers(p.Model == posterior.MAB)
-	if d := clearestDoubt(p.duels(trained, groups), 1, daycheck.Pair.Check); d != nil || p.Model == posterior.MAB {
-		return d
+	d := clearestDoubt(p.duels(trained, groups), 1, daycheck.Pair.Check)
+	if d == nil && p.Model != posterior.MAB {
+		d = p.doubtOfALevel(trained, groups)
 	}
-	// A winner may fail for some visitors, such as on phones, and still be ahead over all.
+	if d == nil {
+		d = p.collapse(trained.Verdict().Variant, groups)
+	}
+	return d
+}
+
+// doubtOfALevel looks for a winner that fails for some visitors, as on phones, and is still ahead over all.
+func (p *Plan) doubtOfALevel(trained *posterior.Trained, groups []attribution.Peers) *Doubt {
 	for i, f := range p.Space.Context {
 		byLevel := make([][]attribution.Peers, len(f.Levels)+1)
 		for _, peers := range groups {
@@ -66,8 +75,11 @@ func clearestDoubt(duels []*duel, groups int, check func(daycheck.Pair) (daychec
 		if d, found := check(pair); found && d.Errors > errors {
 			last := len(x.leader.days) - 1
 			errors, clearest = d.Errors, &Doubt{
-				Behind: d.Behind, From: x.dates[min(d.End-1, last)], To: x.dates[d.First],
+				Reason: api.DaysFell, From: x.dates[min(d.End-1, last)], To: x.dates[d.First],
 				Leader: x.leader.rates(d.Leader, unit), Rival: x.rival.rates(d.Rival, unit),
+			}
+			if d.Behind {
+				clearest.Reason = api.DaysBehind
 			}
 		}
 	}
@@ -76,7 +88,7 @@ func clearestDoubt(duels []*duel, groups int, check func(daycheck.Pair) (daychec
 
 func shows(leader, rival daycheck.Count) bool { return daycheck.Lead(leader, rival) > shownErrors }
 
-// duel is what a winner and a rival brought on the days on which both were shown, the newest first.
+// duel is what a winner and a rival brought by day, the newest first.
 type duel struct {
 	dates         []decision.Date
 	leader, rival side
@@ -108,23 +120,25 @@ func (p *Plan) duels(trained *posterior.Trained, groups []attribution.Peers) (al
 				x = &duel{leader: side{variant: winner}, rival: side{variant: b.Variant}}
 				known[[2]int{winner, b.Variant}], all = x, append(all, x)
 			}
-			if n := len(x.dates); n == 0 || x.dates[n-1] != peers.Date {
-				x.dates = append(x.dates, peers.Date)
-			}
-			if len(x.dates) <= attribution.MaxDays {
-				weight := a.Trials * b.Trials / (a.Trials + b.Trials)
-				x.leader.add(len(x.dates)-1, a, weight)
-				x.rival.add(len(x.dates)-1, b, weight)
+			if n := len(x.dates); n < attribution.MaxDays || x.dates[n-1] == peers.Date {
+				day, weight := x.day(peers.Date), a.Trials*b.Trials/(a.Trials+b.Trials)
+				x.leader.add(day, a, weight)
+				x.rival.add(day, b, weight)
 			}
 		}
 	}
 	return all
 }
 
-func (s *side) add(day int, v attribution.OfPeers, weight float64) {
-	if day == len(s.days) {
-		s.days = append(s.days, daycheck.Count{})
+// day returns the index of a date. It is the last one, or is added.
+func (x *duel) day(date decision.Date) int {
+	if n := len(x.dates); n == 0 || x.dates[n-1] != date {
+		x.dates, x.leader.days, x.rival.days = append(x.dates, date), append(x.leader.days, daycheck.Count{}), append(x.rival.days, daycheck.Count{})
 	}
+	return len(x.dates) - 1
+}
+
+func (s *side) add(day int, v attribution.OfPeers, weight float64) {
 	each := weight / v.Trials
 	s.days[day] = s.days[day].Plus(daycheck.Count{Trials: weight, Positives: each * v.Sum, Spread: each * weight * v.Effect})
 	s.sum, s.sumSq = s.sum+v.Sum, s.sumSq+v.SumSq

@@ -45,6 +45,7 @@ type market struct {
 	numeric  bool       // amounts are log-normal, with σ = 1
 	bandit   bool       // it is trained daily, and a tenth is held out; otherwise the split is even
 	delays   [2]float64 // the mean hours until a reward, of even and odd variants
+	alone    int        // from this day on only the second variant is shown; 0: never
 	visits   int        // of a visitor after the first, one a day; the first one is credited
 }
 
@@ -96,6 +97,9 @@ func (m market) run(t *testing.T, rng *rand.Rand, daily bool, seen *seenDays) (d
 				if variant, _ = trained.Choose(uint64(device), rng.Uint64()); rng.IntN(10) == 0 {
 					variant = factorial.Baseline
 				}
+			}
+			if m.alone > 0 && day >= m.alone {
+				variant = 1
 			}
 			at := int64(day)*dayLength + rng.Int64N(dayLength)
 			for visit := range int64(1 + m.visits) {
@@ -155,6 +159,8 @@ func TestDaysOfWinnersAgainstTheTruth(t *testing.T) {
 		{name: "equal, 8 variants", truth: func(_, _, _ int) float64 { return 0.2 }, variants: 8},
 		{name: "equal, amounts", truth: equal, numeric: true},
 		{name: "better", truth: better},
+		{name: "better, alone, slow", truth: better, alone: 7, delays: [2]float64{24, 24}},
+		{name: "breaks alone", truth: rates(0.2, 0.3).from(9, 0.03), alone: 7, broken: true},
 		{name: "better, rare", truth: rates(0.01, 0.02)},
 		{name: "better, weekly", truth: better.season(weekly)},
 		{name: "better, halved, bandit", truth: better.season(halved), bandit: true},

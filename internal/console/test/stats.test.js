@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, baseline, change, channelFalls, channelsToAsk, collapse, comparable, differ, expected, fall, falls, interval, lately, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, baseline, change, channelFalls, channelsToAsk, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -521,28 +521,6 @@ test("an offer does not win because most of its customers defer", () => {
   const b = leader(all, report(2)).winner;
   b.neutral = 2 * b.responses;
   assert.equal(leader(all, report(2)).rival.offerId, "C");
-});
-
-test("a winner that collapses while it runs alone is found, a steady one and a season are not", (t) => {
-  const random = generator(5);
-  const days = (length, responses, rate) => Array.from({ length }, () => ({ responses, positives: Array.from({ length: responses }, random).filter((x) => x < rate).length }));
-  const found = (now, rivals, rivalNow) => Array.from({ length: 500 }, () =>
-    collapse([...days(5, 400, now), ...days(9, 200, 0.06)], [...days(5, rivals, rivalNow), ...days(9, 200, 0.04)])).filter(Boolean).length;
-  const got = { broken: found(0.01, 0, 0), steady: found(0.06, 0, 0), weaker: found(0.04, 0, 0), season: found(0.015, 200, 0.01) };
-  t.diagnostic(JSON.stringify(got));
-  assert.ok(got.broken > 475 && got.steady + got.weaker < 5 && got.season < 10, JSON.stringify(got));
-});
-
-test("a difference on the last days is found where the totals tie", (t) => {
-  const random = generator(6);
-  const days = (length, rate) => Array.from({ length }, () => ({ responses: 400, positives: Array.from({ length: 400 }, random).filter((x) => x < rate).length }));
-  const found = (first, last) => Array.from({ length: 1000 }, () => {
-    const a = [...days(7, last), ...days(8, first)], b = days(15, 0.15);
-    return a.some((_, ago) => lately(a.slice(ago), b.slice(ago), 1)?.days && (first === last || !ago)); // equal ones are looked at every day
-  }).filter(Boolean).length;
-  const got = { turned: found(0.09, 0.22), equal: found(0.15, 0.15) };
-  t.diagnostic(JSON.stringify(got));
-  assert.ok(got.turned > 980 && got.equal < 15, JSON.stringify(got));
 });
 
 test("the mark of an offer is an average, also next to a channel without a yes", () => {

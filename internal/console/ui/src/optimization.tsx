@@ -29,7 +29,7 @@ export function Optimization({ id }: { id: string }) {
   const byGroup = !!w && !w.variant_number && (!w.warning || sure.some(([factor, level]) => sure.some(([f, l]) => f === factor && l !== level)));
   const differ = !!o.summary && !!r && (verdict.decided || byGroup || sure.length > 0 || apart(r.variants.filter((v: any) => v.expected_reward_mean != null).map(expected)));
   const best = differ && w && !w.warning ? r.variants.find((v: any) => v.number === w.variant_number) : undefined;
-  const doubted = w?.days_warning || collapsed(o, r) ? "some days put the winner in doubt" : w?.visits_warning ? "per visitor another one may be best" : doubts[w?.reason]?.note ?? "";
+  const doubted = w?.days_warning ? "some days put the winner in doubt" : w?.visits_warning ? "per visitor another one may be best" : doubts[w?.reason]?.note ?? "";
   const untried = o.model_type === "mab" && !numeric && w && r.variants.find((v: any) => v.prob_best > w.prob_best && v.exposures < r.variants.find((x: any) => x.number === w.variant_number).exposures);
   const outside = o.summary && r && o.summary.exposures >= visitsOf(r) && r.variants.find((v: any) => v.conversions && v.expected_reward_lo != null && (v.rate < v.expected_reward_lo || v.rate > v.expected_reward_hi));
   const context = o.model_type === "cmab" ? list((o.training_data_config.context_factors ?? []).filter((f: any) => !r?.unknown_context_factors?.includes(f.name)).map((f: any) => field(f.name))) : "";
@@ -107,7 +107,7 @@ function End({ of: o, path, results, close }: { of: any; path: string; results?:
         : trains ? "It learns from all visitors so far. From then on every visitor gets the variant that leads for visitors like them, also if it leads by chance."
         : o.summary ? `Every visitor gets the winner of its last training, which knew ${plural(o.summary.exposures, "visit")}. Later visits may show another winner.`
         : "It is not trained, so it knows no winner. If it has had visitors, train it first. If not, everybody gets the baseline."}</p>
-      {serves && ((!trains && results?.winner?.warning) || collapsed(o, results)) && <p><strong>{doubt(o, results)}</strong></p>}
+      {serves && ((!trains && results?.winner?.warning) || collapsed(results)) && <p><strong>{doubt(o, results)}</strong></p>}
       {serves && <label class="inline"><input type="checkbox" checked={trains} onChange={(e) => setWanted(e.currentTarget.checked)} /> Train first</label>}
     </Dialog>
   );
@@ -117,7 +117,7 @@ function End({ of: o, path, results, close }: { of: any; path: string; results?:
 function doubt(o: any, results: any): string {
   const { winner, variants } = results, v = variants.find((x: any) => x.number === winner.variant_number);
   const who = v ? `The winner, ${describe(v.variant)}, is` : "The winners are";
-  const said = winner.days_warning ? doubtfulDays(o, results) : collapsed(o, results);
+  const said = winner.days_warning && doubtfulDays(o, results);
   if (said) {
     return `${who} not shown to be best: ${said.found}. ${said.text}`;
   }

@@ -173,24 +173,6 @@ export function moved(of: Periods, z = z95): [Count, Count] | undefined {
 /** Whether a share is surely less than half of another. */
 const halved = (now: Count, before: Count, z: number): boolean => contacts(before) > 0 && interval(now, z)[1] < interval(before, z)[0] / 2;
 
-/** The last days of a test's winner, which come newest first, if its share surely halved on them, to below what a rival had
- * before. Nothing if the rival's own days show a fall too: that is a season. */
-export function collapse(winner: Count[], rival: Count[]): (Step & { rival: Count }) | undefined {
-  const found = winner.map((_, days) => ({ days, since: add(winner.slice(0, days)), before: add(winner.slice(days)), rival: add(rival.slice(days)) }))
-    .filter((s) => contacts(s.since) > 0 && halved(s.since, s.before, z95) && share(s.since) < share(s.rival) && differ(s.since, s.rival, zClear));
-  const clarity = (s: Step) => (share(s.before) - share(s.since)) / Math.sqrt(1 / contacts(s.before) + 1 / contacts(s.since));
-  const step = found.sort((a, b) => clarity(b) - clarity(a))[0], now = step && add(rival.slice(0, step.days));
-  return step && !(share(now) < share(step.rival) && differ(now, step.rival)) ? step : undefined;
-}
-
-/** The last days of two variants, which come newest first, on which they differ most clearly; nothing if chance explains all. */
-export function lately(a: Count[], b: Count[], designEffect: number): { days: number; a: Count; b: Count } | undefined {
-  const sum = (of: Count[], days: number) => ({ ...add(of.slice(0, days)), designEffect });
-  const clarity = (s: { a: Count; b: Count }) => Math.abs(share(s.a) - share(s.b)) / Math.sqrt(1 / contacts(s.a) + 1 / contacts(s.b));
-  return a.map((_, days) => ({ days, a: sum(a, days), b: sum(b, days) }))
-    .filter((s) => Math.min(contacts(s.a), contacts(s.b)) >= 100 && differ(s.a, s.b, zClear + 0.5)).sort((s, t) => clarity(t) - clarity(s))[0];
-}
-
 export interface Fall { since: Count; before: Count; ofNoes: boolean }
 
 /** The last days and the time before them, for the same channels, if the share of yeses has surely fallen to less than half.

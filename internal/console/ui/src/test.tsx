@@ -8,7 +8,7 @@ import { Promote, Undo } from "./model-actions";
 import { stopped } from "./models";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { conclusion, degraded, disagreement, ends, isOpen, openTest, resultsOf, takesPart, unused, useNames, variantName, withoutValues, lastDays } from "./verdict";
+import { conclusion, degraded, disagreement, ends, isOpen, openTest, resultsOf, takesPart, unused, useNames, variantName, withoutValues } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
 export const isOptimization = (id: string): boolean => /^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id);
@@ -126,7 +126,7 @@ function Days({ results, names }: Named) {
   const lines = results.variants.map((v: any) => ({
     name: v.variant.startsWith("__") ? variantName(v.variant) : names.get(v.modelId) ?? v.variant, values: days.map((d) => { const of = d.variants.find((x: any) => x.variant === v.variant); return of?.samples ? of.rate : null; }),
   }));
-  return <section><h2>Accepted by day <small>{results.variants.some((v: any) => v.daysWarning) || lastDays(results) ? "some days differ by more than chance explains" : "days differ by chance; judge by the whole"}</small></h2><Lines what="accepted by day and variant" labels={days.map((d) => day(d.date))} lines={lines} /></section>;
+  return <section><h2>Accepted by day <small>{results.variants.some((v: any) => v.daysWarning || v.lastDays) ? "some days differ by more than chance explains" : "days differ by chance; judge by the whole"}</small></h2><Lines what="accepted by day and variant" labels={days.map((d) => day(d.date))} lines={lines} /></section>;
 }
 
 function Decide({ experiment: e, verdict, unanswered }: { experiment: any; verdict: any; unanswered: boolean }) {

@@ -3,7 +3,7 @@
 import { useGet } from "./api";
 import { amount, day, days, field, list, num, pct, plural, points, signed } from "./format";
 import { withSharedLearning } from "./shared-learning";
-import { collapse, lately, liftRange, share, sure } from "./stats";
+import { liftRange, sure } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
 
@@ -78,20 +78,8 @@ export function against(e: any, r: any, modelId: string): string {
   if (v.daysWarning?.rival.variant === v.variant) return `is behind in its ${isOpen(e) ? "" : "last "}test, but some days put that in doubt`;
   if (v.sharedLearningWarning && v.sharedLearning && agreed(v) < 0) return "is behind in a test that may be unfair to it";
   if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
-  const turn = isOpen(e) && lastDays(r);
-  if (turn && turn.variant === v && share(turn.a) < share(turn.b)) return "is behind on the last days of its test";
+  if (isOpen(e) && v.lastDays && v.lastDays.rate < v.lastDays.championRate) return "is behind on the last days of its test";
   return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
-}
-
-/** The first challenger that clearly differs from the champion on the last days. */
-export function lastDays(r: any) {
-  const of = (variant: string) => (r.days ?? []).map((d: any) => d.variants.find((v: any) => v.variant === variant)).map((v: any) => ({ responses: v?.samples ?? 0, positives: v?.positives ?? 0 }));
-  const designEffect = Math.max(1, ...r.variants.map((v: any) => v.designEffect ?? 1));
-  for (const variant of r.variants.filter((v: any) => !["__champion__", "__holdout__"].includes(v.variant))) {
-    const found = lately(of(variant.variant), of("__champion__"), designEffect);
-    if (found) return { ...found, variant };
-  }
-  return undefined;
 }
 
 /** What to say instead of a verdict that some days put in doubt. */
@@ -261,12 +249,12 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   if (!e.startedAt) return { answer: "Not started", text: over ? "Nobody took part." : "Nobody takes part yet.", decided: false };
   const early = r.variants.some((v: any) => v.variant !== "__holdout__" && v.insufficientData);
   if (over && early) return { answer: "Ended with too few answers", text: "Each variant needs 100 answers before it can be compared.", decided: false };
-  const turn = lastDays(r);
+  const turn = r.variants.find((v: any) => v.lastDays);
   if (turn) {
-    const behind = share(turn.a) < share(turn.b);
+    const { from, rate, championRate } = turn.lastDays;
     return {
-      answer: `Not decided, but ${name(turn.variant)} is ${behind ? "behind" : "ahead"} since ${day(r.days[turn.days - 1].date)}`, decided: false, broken: isOpen(e),
-      text: `It had ${pct(share(turn.a))} since then, and the champion ${pct(share(turn.b))}: more than chance explains. The earlier days hide that. Check that both work; the yeses of one may also be slower.${over ? "" : " Let the test run on, or start a new one."}`,
+      answer: `Not decided, but ${name(turn)} is ${rate < championRate ? "behind" : "ahead"} since ${day(from)}`, decided: false, broken: isOpen(e),
+      text: `It had ${pct(rate)} since then, and the champion ${pct(championRate)}: more than chance explains. The earlier days hide that. Check that both work; the yeses of one may also be slower.${over ? "" : " Let the test run on, or start a new one."}`,
     };
   }
   if (over) return { answer: "No difference was shown", text: "The variants differ by no more than chance explains.", decided: false };
@@ -307,6 +295,12 @@ export const resultsOfOptimization = (id: string): string => `~v2/optimizations/
 export function doubtfulDays(o: any, results: any): { found: string; text: string } {
   const w = results.winner.days_warning, show = numeric(o) ? amount : pct, leader = named(results, w.leader.variant_number), rival = named(results, w.rival.variant_number);
   const when = w.from === w.to ? `on ${day(w.from)}` : `from ${day(w.from)} to ${day(w.to)}`, behind = w.reason === "leader_behind";
+  if (collapsed(results)) {
+    return {
+      found: `${leader} fell from ${show(w.leader.other_rate)} to ${show(w.leader.rate)} on ${day(w.from)}`,
+      text: `Before that, ${rival} had ${show(w.rival.other_rate)}, and it is not shown to have fallen too. Check that the winner works and that its rewards arrive. If they do, only a new test can compare them again.`,
+    };
+  }
   const stale = o.summary?.exposures < visitsOf(results);
   return {
     found: `${behind ? `${leader} leads, but is behind` : `${rival} had ${w.rival.rate ? "far fewer rewards" : "no reward"}`} ${when}${w.context ? ` for visitors with ${describe(w.context)}` : ""}`,
@@ -344,18 +338,8 @@ function unrewarded(o: any, results: any): string {
   return Math.min(expected, rewards) >= missedRewards ? `No reward for visits after ${day(byDay[last].date)}` : "";
 }
 
-/** Says that the winner's rate has collapsed. While only the winner is shown, a training takes that for a season. */
-export function collapsed(o: any, results: any): { found: string; text: string } | undefined {
-  const winner = results?.winner?.variant_number, mature: any[] = (results?.days ?? []).filter((d: any) => !d.immature);
-  if (!winner || numeric(o)) return undefined;
-  const of = (number: number) => mature.map((d) => d.variants.find((v: any) => v.number === number)).map((v) => ({ responses: v?.exposures ?? 0, positives: v?.conversions ?? 0 }));
-  const rival = results.variants.filter((v: any) => v.number !== winner).sort((a: any, b: any) => b.conversions - a.conversions)[0];
-  const step = rival && collapse(of(winner), of(rival.number));
-  return step && {
-    found: `${named(results, winner)} fell from ${pct(share(step.before))} to ${pct(share(step.since))} on ${day(mature[step.days - 1].date)}`,
-    text: `Before that, ${describe(rival.variant)} had ${pct(share(step.rival))}, and it is not shown to have fallen too. Check that the winner works and that its rewards arrive. If they do, only a new test can compare them again.`,
-  };
-}
+/** Whether the winner's rate has collapsed. No training changes that warning. */
+export const collapsed = (results: any): boolean => results?.winner?.days_warning?.reason === "leader_fell";
 
 /** What an optimization has shown: by its results or, without them, by its last training. */
 export function finding(o: any, results?: any): Conclusion {
@@ -381,7 +365,7 @@ export function finding(o: any, results?: any): Conclusion {
     };
   }
   const w = results?.winner;
-  const said = w?.days_warning ? live && doubtfulDays(o, results) : collapsed(o, results);
+  const said = w?.days_warning && (live || collapsed(results)) && doubtfulDays(o, results);
   if (said) return { answer: `${live ? "Not decided" : ended}: ${said.found}`, text: `${said.text} ${text}`, decided: false, broken: live };
   if (live && w?.visits_warning) {
     const remedy = o.training_data_config.attribution.type === "first_touch" ? "" : " To compare visitors, ask whoever made it for a new one with “first_touch”.";

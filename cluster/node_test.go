@@ -552,6 +552,20 @@ func TestADeletedLogIsNoticed(t *testing.T) {
 	}
 }
 
+func TestRecoverReplacesADamagedHighWaterMark(t *testing.T) {
+	cfg := testConfig(t)
+	n := open(t, cfg, &counter{})
+	ready(t, n)
+	written := propose(t, n, "old").Index
+	shut(t, n)
+	must(t, os.Truncate(filepath.Join(cfg.DataDir, datadir.HighWaterName), 0))
+	r, err := datadir.Recover(cfg.DataDir, false, barrier, zerolog.Nop())
+	if err != nil || r.Index < written {
+		t.Fatalf("got %+v, %v; want a recovery with entry %d", r, err, written)
+	}
+	ready(t, open(t, cfg, &counter{}))
+}
+
 func TestNobodyWaitsForRaftAfterAStop(t *testing.T) {
 	m := &counter{}
 	n := open(t, testConfig(t), m)

@@ -30,13 +30,13 @@ func openHighWater(dir string) (*HighWater, error) {
 	h := &HighWater{path: filepath.Join(dir, HighWaterName)}
 	b, err := os.ReadFile(h.path)
 	if err != nil {
-		return nil, decision.Errorf(decision.KindInternal, "%s cannot be read: %v; without it lost entries would go unnoticed: restore the file, or rebuild this node from its peers", h.path, err)
+		return nil, decision.Errorf(decision.KindInternal, "%s cannot be read: %v; without it lost entries would go unnoticed: restore the file, or rebuild this node from its peers; a node alone can go on after praetor cluster recover", h.path, err)
 	}
 	var version int
 	var crc uint32
 	_, err = fmt.Sscanf(string(b), "%d %d %x\n", &version, &h.index, &crc)
 	if err != nil || string(b) != string(encodeHighWater(h.index)) {
-		return nil, decision.Errorf(decision.KindInternal, "%s is damaged: got %q; restore the file, or rebuild this node from its peers", h.path, b)
+		return nil, decision.Errorf(decision.KindInternal, "%s is damaged: got %q; restore the file, or rebuild this node from its peers; a node alone can go on after praetor cluster recover", h.path, b)
 	}
 	return h, nil
 }

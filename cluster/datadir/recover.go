@@ -48,8 +48,9 @@ func Recover(dataDir string, dry bool, first func(last int64) ([]byte, error), l
 		return r, err
 	}
 	high, err := openHighWater(dataDir)
-	if err != nil {
-		return r, err
+	if err != nil { // a node alone has no other way back
+		high = &HighWater{path: filepath.Join(dataDir, HighWaterName)}
+		log.Warn().Str("path", high.path).Msg("the high-water mark cannot be read, and a recovery replaces it; if the log has lost its end, that goes unnoticed")
 	}
 	logs, err := logstore.Open(dataDir, false)
 	if err != nil {
@@ -83,6 +84,9 @@ func Recover(dataDir string, dry bool, first func(last int64) ([]byte, error), l
 		}
 	}
 	if err := r.leaveAlone(owner, logs, address, entry); err != nil {
+		return r, err
+	}
+	if err := high.Raise(r.Index); err != nil {
 		return r, err
 	}
 	return r, os.RemoveAll(filepath.Join(dataDir, refusalName))

@@ -110,7 +110,8 @@ func (p *Plan) Evaluate(counts []Count) Results {
 	}
 	results.SRM.ChiSquare, results.SRM.PValue = ChiSquare(assigned, shares)
 	results.SRM.Warning = results.SRM.PValue < srmAlpha
-	if results.Answers = p.answers(counts, results.dispersion); results.Answers.PValue < alpha { // sooner than the warning, as a difference may be found sooner
+	results.Answers = p.answers(counts, results.dispersion)
+	if results.Answers.PValue < alpha || results.fewNoes() { // sooner than the warning, as a difference may be found sooner
 		complete := p.complete(counts)
 		for i := range results.Variants {
 			v := &results.Variants[i]
@@ -148,6 +149,19 @@ func (p *Plan) answers(counts []Count, dispersion float64) (check SRM) {
 	check.ChiSquare, check.PValue = ChiSquare(samples, shares)
 	check.Warning = check.PValue < srmAlpha
 	return check
+}
+
+// fewNoes reports whether many answers are yeses while customers may be silent. Fewer noes then move a
+// rate long before the check of the answers misses them.
+func (r *Results) fewNoes() bool {
+	var all Count
+	for _, c := range r.counts {
+		all.Samples, all.Positives, all.Open, all.customers = all.Samples+c.Samples, all.Positives+c.Positives, all.Open+c.Open, all.customers+c.customers
+	}
+	// Over the dispersion, the answers are about as many as the customers who gave them.
+	answers := float64(all.Samples + all.Open)
+	allAnswer := all.customers > 0 && answers >= 0.9*all.customers && answers/r.dispersion >= 0.6*all.customers
+	return rate(all) > 1.0/3 && !allAnswer
 }
 
 // complete returns the counts as if each variant had its share of the samples: what one lacks,

@@ -304,3 +304,43 @@ func TestLostAnswersMakeNoWinners(t *testing.T) {
 		}
 	}
 }
+
+// Customers buy, close the offer, or are silent. A challenger that is closed less often sells no more.
+func TestFewerNoesMakeNoWinner(t *testing.T) {
+	const runs, days, customers = 200, 14, 500
+	for _, c := range []struct {
+		name        string
+		yes, no     [2]float64
+		least, most int
+	}{
+		{"few noes", [2]float64{0.1, 0.1}, [2]float64{0.03, 0.005}, 0, 8},
+		{"as many noes", [2]float64{0.1, 0.1}, [2]float64{0.12, 0.08}, 0, 8},
+		{"more noes", [2]float64{0.1, 0.1}, [2]float64{0.28, 0.22}, 0, 16},
+		{"better", [2]float64{0.1, 0.15}, [2]float64{0.1, 0.1}, 140, runs},
+		{"better, and all answer", [2]float64{0.8, 0.86}, [2]float64{1, 1}, 190, runs},
+	} {
+		rng, plan, wins := rand.New(rand.NewPCG(7, 10)), plan(t, "k", 0, 50_00, 50_00), 0
+		for range runs {
+			var tallies [2]Tally
+			var assigned [2]uint64
+			for range days {
+				for range customers {
+					i, luck := rng.IntN(2), rng.Float64()
+					if assigned[i]++; luck < c.yes[i]+c.no[i] {
+						tallies[i].Add(rng.Uint64(), luck < c.yes[i], 0, 0, 0)
+					}
+				}
+				counts := Counts(0, new(Tally), &tallies[0], &tallies[1])
+				counts[1].Assigned, counts[2].Assigned = assigned[0], assigned[1]
+				if plan.Evaluate(counts).Variants[1].Anytime.Direction() == 1 {
+					wins++
+					break
+				}
+			}
+		}
+		t.Logf("%s: %d of %d won", c.name, wins, runs)
+		if wins < c.least || wins > c.most {
+			t.Errorf("%s: %d of %d won, want %d to %d", c.name, wins, runs, c.least, c.most)
+		}
+	}
+}

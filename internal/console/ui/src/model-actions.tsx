@@ -128,6 +128,7 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
     <Dialog title={`Make ${model.name} the champion?`} confirm={breaches ? "Make it the champion all the same" : `Make ${model.name} the champion`} danger={!!(breaches || idle)} close={close} run={run}>
       {doubt && <p><strong>{model.name} {doubt}.</strong></p>}
       <p>From now on all of <em>{model.family}</em> get it. {champion ? `${champion.name} becomes a challenger, and a test with it as the champion ends. You can make it the champion again.` : open && before ? `The test “${open.name}” ends. Its champion is ${before.name}.` : "The family has no champion now."}</p>
+      <p>That holds for requests to the family. If your application asks a model by its name, it still gets that model.</p>
       {idle && <p><strong>{model.name} is {idle}.</strong> While it is, requests to the family would get an error and no score.</p>}
       <Compare models={[...(before ? [{ id: before.modelId, name: before.name }] : []), model]} />
       {family.data && last && <Tested test={last} />}

@@ -224,6 +224,9 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
       text: `The variant that is behind may have customers who take longer to say yes.${others(mixed)} ${over ? "The test ended too early to know." : "Let the test run."}`,
     };
   }
+  if (r.variants.every((v: any) => v.positives === v.samples && !v.open) && r.variants.some((v: any) => v.samples >= 30)) {
+    return { answer: "Not decided: no answer was a no", text: "Impressions do not count in a test. Record the noes too, or let the models learn silence as a no. Then start a new test.", decided: false, broken: isOpen(e) };
+  }
   if (mixed.length) {
     const [v, ...rest] = mixed, shown = direction(v.value.anytime);
     return {
@@ -239,9 +242,6 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
       text: `${list(lost.map((v: any) => pct(v.rate)))} accepted against the champion's ${pct(champion?.rate)}: more than chance explains. ${are(challengers.filter((v: any) => !lost.includes(v)))} not decided.` + yesesOnly +
         (over ? "" : " End the test. To go on with the others, ask whoever made it for a new one: the console cannot make tests."),
     };
-  }
-  if (r.variants.every((v: any) => v.positives === v.samples && !v.open) && r.variants.some((v: any) => v.samples >= 30)) {
-    return { answer: "Not decided: no answer was a no", text: "Impressions do not count in a test. Record the noes too, or let the models learn silence as a no. Then start a new test.", decided: false, broken: isOpen(e) };
   }
   if (r.answers?.warning) {
     return { answer: "Not decided: one variant has more than its share of the answers", text: "If answers of the others get lost, or only their noes, or if it gets answers from outside the test, repair that and start a new test. If its customers just answer more often, let it run.", decided: false, broken: !over };

@@ -24,6 +24,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster/logstore"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/durable"
 	"github.com/praetor-engine/praetor/snapshot"
 )
@@ -138,4 +139,16 @@ func (d *Dir) Close() error {
 		err = d.Log.Close()
 	}
 	return errors.Join(err, d.lock.Close())
+}
+
+// Lock keeps other processes out of a data directory. Where the system has no locks, that of raft.db does it.
+func Lock(dir string) (io.Closer, error) {
+	lock, taken, err := durable.Lock(filepath.Join(dir, lockName))
+	switch {
+	case taken:
+		return nil, decision.Errorf(decision.KindInternal, "data directory %s is in use by another process; stop it first, or use another directory", dir)
+	case err != nil:
+		return nil, fmt.Errorf("lock the data directory %s: %w", dir, err)
+	}
+	return lock, nil
 }

@@ -465,39 +465,30 @@ func (f *files) sort() {
 // order is what a file's name is sorted by: its time, then its number.
 func order(path string) string {
 	name := filepath.Base(path)
-	if end := strings.LastIndex(name, "Z-"); end >= len(nameTime) {
-		return name[end-len(nameTime):]
-	}
-	return strings.Repeat("9", len(nameTime)) + name // not one of ours: the last
+	return name[strings.LastIndex(name, "Z-")-len(nameTime):]
 }
 
 // list finds the files, removes what was never completed, and returns those that
 // are open. The directory need not be there.
 func (f *files) list() (open []string, err error) {
-	err = filepath.WalkDir(f.options.Dir, func(path string, d fs.DirEntry, err error) error {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if err != nil || d.IsDir() {
-			return err
-		}
-		switch ending := filepath.Ext(path); {
-		case ending == endTemp:
-			return os.Remove(path)
-		case ending == endOpen:
+	paths, err := ownFiles(f.options.Dir)
+	for _, path := range paths {
+		switch filepath.Ext(path) {
+		case endTemp:
+			err = errors.Join(err, os.Remove(path))
+		case endOpen:
 			open = append(open, path)
-		case ending == endErase, ending == endUndo, ending == endMissed:
+		case endErase, endUndo, endMissed:
 			f.erasing = append(f.erasing, path)
-		case Format(strings.TrimPrefix(ending, ".")).Valid():
-			info, err := d.Info()
-			if err != nil {
-				return err
+		default:
+			if info, err := os.Stat(path); err == nil {
+				f.complete = append(f.complete, completeFile{path, info.Size()})
+				f.bytes += info.Size()
+			} else if !errors.Is(err, fs.ErrNotExist) {
+				return nil, err
 			}
-			f.complete = append(f.complete, completeFile{path, info.Size()})
-			f.bytes += info.Size()
 		}
-		return nil
-	})
+	}
 	return open, err
 }
 

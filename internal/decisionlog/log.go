@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"time"
 
@@ -27,6 +28,8 @@ func (f Format) Valid() bool { return f == NDJSON || f == Parquet }
 
 // Options configure a log.
 type Options struct {
+	// Lock: other nodes may have been given the same Dir.
+	Lock       bool
 	Dir        string        // made when there is something to write
 	Node       string        // its name is in the files'
 	FileBytes  int64         // of lines, from which on a file is complete
@@ -86,6 +89,7 @@ type Stats struct {
 
 // Log takes records from any goroutine and writes them by its own.
 type Log struct {
+	lock    io.Closer
 	options Options
 
 	mu      sync.Mutex
@@ -111,10 +115,14 @@ func Open(options Options) (*Log, error) {
 	if err := options.Validate(); err != nil {
 		return nil, err
 	}
-	l := &Log{options: options, queued: map[string]int{}, opened: time.Now(), urgent: make(chan struct{}, 1), complete: make(chan chan struct{}), stop: make(chan struct{}), done: make(chan struct{})}
+	lock, err := lockDir(&options)
+	if err != nil {
+		return nil, err
+	}
+	l := &Log{options: options, lock: lock, queued: map[string]int{}, opened: time.Now(), urgent: make(chan struct{}, 1), complete: make(chan chan struct{}), stop: make(chan struct{}), done: make(chan struct{})}
 	l.files = newFiles(&l.options)
 	if err := l.files.recover(); err != nil {
-		return nil, fmt.Errorf("decisionlog: %w", err)
+		return nil, errors.Join(fmt.Errorf("decisionlog: %w", err), lock.Close())
 	}
 	go l.run()
 	return l, nil
@@ -227,6 +235,7 @@ func (l *Log) Close() {
 	l.mu.Unlock()
 	if !closed {
 		close(l.stop)
+		defer l.lock.Close()
 	}
 	<-l.done
 }

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/praetor-engine/praetor/internal/durable"
 )
 
 // Read reports what was read.
@@ -48,7 +50,7 @@ func ReadAll(ctx context.Context, paths []string, f func(*Record) error) (all Re
 func find(paths []string) (files []string, err error) {
 	for _, path := range paths {
 		before := len(files)
-		err := filepath.WalkDir(path, func(name string, d fs.DirEntry, err error) error {
+		err := durable.Walk(path, func(name string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() {
 				return err
 			}

@@ -223,6 +223,7 @@ func (c *Config) settings(pepper string) catalogue.Settings {
 // decisionLog is how this node logs decisions.
 func (c *Config) decisionLog(log zerolog.Logger) decisionlog.Options {
 	o := c.Decisions
+	o.Lock = o.Dir != "" // the data directory has its own lock
 	o.Dir = cmp.Or(o.Dir, filepath.Join(c.Cluster.DataDir, "decisions"))
 	o.Node, o.Log = cmp.Or(o.Node, c.Cluster.NodeID), log
 	return o

@@ -96,7 +96,7 @@ func (d directory) makeFolder(path string) error {
 }
 
 func removeAbandoned(dir string) error {
-	parts, err := filepath.Glob(filepath.Join(dir, "*"+partSuffix))
+	parts, err := filepath.Glob(filepath.Join(dir, ".*.[0-9]*"+partSuffix)) // as Put names them
 	for _, part := range parts {
 		if info, statErr := os.Stat(part); statErr == nil && time.Since(info.ModTime()) > abandoned {
 			err = errors.Join(err, os.Remove(part))
@@ -115,7 +115,7 @@ func (d directory) Get(name string) (*os.File, error) {
 func (d directory) List(ctx context.Context, prefix string) ([]Object, error) {
 	var objects []Object
 	folder, _ := path.Split(prefix)
-	err := filepath.WalkDir(d.path(folder), func(file string, entry fs.DirEntry, err error) error {
+	err := durable.Walk(d.path(folder), func(file string, entry fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil // deleted meanwhile, or a store without objects
 		}

@@ -103,20 +103,20 @@ func TestStore(t *testing.T) {
 func TestAbandonedParts(t *testing.T) {
 	dir := t.TempDir()
 	old := time.Now().Add(-25 * time.Hour)
-	for _, name := range []string{"a.1.part", "b.2.part"} {
+	for _, name := range []string{".a.1.part", ".b.2.part"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("half"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := os.Chtimes(filepath.Join(dir, "a.1.part"), old, old); err != nil {
+	if err := os.Chtimes(filepath.Join(dir, ".a.1.part"), old, old); err != nil {
 		t.Fatal(err)
 	}
 	if err := open(t, dir).Put(t.Context(), "c", strings.NewReader("c"), 1); err != nil {
 		t.Fatal(err)
 	}
 	entries, err := os.ReadDir(dir)
-	if err != nil || len(entries) != 2 || entries[0].Name() != "b.2.part" {
-		t.Errorf("got %v, %v, want b.2.part and c", entries, err)
+	if err != nil || len(entries) != 2 || entries[0].Name() != ".b.2.part" {
+		t.Errorf("got %v, %v, want .b.2.part and c", entries, err)
 	}
 }
 

@@ -1,0 +1,28 @@
+//go:build unix
+
+package objectstore
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+func TestALinkToADirectoryWithOtherFiles(t *testing.T) {
+	d := directory{root: filepath.Join(t.TempDir(), "link"), existed: new(atomic.Bool)}
+	download, old := d.path("download.part"), time.Now().Add(-2*abandoned)
+	if err := errors.Join(os.Symlink(t.TempDir(), d.root), os.WriteFile(download, nil, 0o600), os.Chtimes(download, old, old),
+		d.Put(t.Context(), "a", strings.NewReader("x"), 1, false)); err != nil {
+		t.Fatal(err)
+	}
+	if all, err := d.List(t.Context(), ""); err != nil || len(all) != 1 || all[0].Name != "a" {
+		t.Errorf("got %v, %v; want the object a", all, err)
+	}
+	if _, err := os.Stat(download); err != nil {
+		t.Errorf("the file of another program: %v", err)
+	}
+}

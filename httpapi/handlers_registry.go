@@ -97,7 +97,7 @@ func (d *decoder) metrics(most int) map[string]float64 {
 	if raw == nil {
 		return nil
 	}
-	var fields map[string]any
+	var fields map[string]json.RawMessage // what is nested is not built
 	if err := json.Unmarshal(raw, &fields); err != nil {
 		d.wrongf("must be an object of numbers")
 		return nil
@@ -105,8 +105,8 @@ func (d *decoder) metrics(most int) map[string]float64 {
 	all := make(map[string]float64, len(fields))
 	var wrong []string
 	for name, v := range fields {
-		f, ok := v.(float64)
-		if all[name] = f; !ok {
+		f, err := strconv.ParseFloat(string(v), 64)
+		if all[name] = f; err != nil {
 			wrong = append(wrong, name)
 		}
 	}

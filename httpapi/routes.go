@@ -49,7 +49,7 @@ func (s *Server) apiRoutes() []*route {
 		{method: post, path: model + "/reset-learning", access: editor, class: ClassWrite, write: true, rebuilds: always, handle: s.resetLearning},
 
 		{method: get, path: "/api/v1/models/{id}/registry", access: viewer, class: ClassRead, strong: true, handle: s.getRegistry},
-		{method: post, path: "/api/v1/models/{id}/registry", access: admin, class: ClassWrite, write: true, rebuilds: largeSettings, handle: s.setRegistry},
+		{method: post, path: "/api/v1/models/{id}/registry", access: admin, class: ClassWrite, write: true, hasState: largeBody, rebuilds: largeSettings, handle: s.setRegistry},
 		{method: get, path: families, access: viewer, class: ClassRead, strong: true, handle: s.listFamilies},
 		{method: get, path: family, access: viewer, class: ClassRead, strong: true, handle: s.getFamily},
 

@@ -74,7 +74,7 @@ func (s *Shares) Of(tenant string) *Share {
 	if v, ok := s.tenants.Load(tenant); ok {
 		return v.(*Share)
 	}
-	v, _ := s.tenants.LoadOrStore(tenant, &Share{memory: Account{all: &s.charged}})
+	v, _ := s.tenants.LoadOrStore(tenant, &Share{memory: Account{all: &s.charged}, changes: make(chan struct{}, ChangesUnderWay)})
 	return v.(*Share)
 }
 
@@ -84,6 +84,7 @@ func (s *Shares) Drop(tenant string) { s.tenants.Delete(tenant) }
 type Share struct {
 	Backlog Backlog
 	memory  Account
+	changes chan struct{} // see EnterChange
 
 	all, ofFamily atomic.Int64 // see SetLearners
 

@@ -11,7 +11,9 @@ import (
 	"time"
 	"weak"
 
+	"github.com/praetor-engine/praetor/internal/admission"
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/optimizations"
@@ -267,7 +269,8 @@ func TestTheLargestHistoryLeavesTheRestOfTheDisk(t *testing.T) {
 	if err := n.Node.Snapshot(n.ctx); err != nil { // the rows go to the disk
 		t.Fatal(err)
 	}
-	s := outcomes.New(n.Core, n.Registry, n.Experiments, n.local.pending, n.local.progress, n.local.decisions) // no task shows it the real disk
+	own := &core.Core{Log: n.Log, Node: n.Node, Machine: n.Machine, Memory: n.Memory, Checker: n.Checker} // no task shows it the real disk
+	s := outcomes.New(own, n.Registry, n.Experiments, n.local.pending, n.local.progress, n.local.decisions)
 	f := func(name, tenant string, size, free uint64, refused bool) {
 		t.Helper()
 		s.WatchDisk(size, free)
@@ -281,7 +284,57 @@ func TestTheLargestHistoryLeavesTheRestOfTheDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	f("the largest", n.tenant, 1000, 150, true)
+	for kind, want := range map[command.Kind]decision.Kind{command.KindRestoreVersion: decision.KindUnavailable, command.KindDeleteModel: decision.KindNotFound} {
+		if _, _, err := core.Do[machine.Nothing](n.ctx, own, &command.Header{Kind: kind, Tenant: n.tenant}, struct{}{}); decision.KindOf(err) != want {
+			t.Errorf("command %d: got %v, want %v", kind, err, want)
+		}
+	}
 	f("its neighbour", "other", 1000, 150, false)
 	f("with room", n.tenant, 1000, 250, false)
 	f("other files fill the disk", n.tenant, 1<<40, 150, false)
+}
+
+func TestTenantsTakeTurnsWithTheirChanges(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	if _, _, err := n.Access.CreateTenant(n.ctx, core.Write{}, "other", "Other"); err != nil {
+		t.Fatal(err)
+	}
+	share := n.Machine.Shares.Of(n.tenant)
+	for range admission.ChangesUnderWay {
+		if err := share.EnterChange(n.ctx); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f := func(ctx context.Context, kind command.Kind, tenant string, want decision.Kind) {
+		t.Helper()
+		if _, _, err := core.Do[machine.Nothing](ctx, n.Core, &command.Header{Kind: kind, Tenant: tenant}, struct{}{}); decision.KindOf(err) != want {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
+	short, cancel := context.WithTimeout(n.ctx, 200*time.Millisecond)
+	defer cancel()
+	f(short, command.KindDeleteModel, n.tenant, decision.KindUnavailable)
+	f(n.ctx, command.KindDeleteModel, "other", decision.KindNotFound)
+	f(n.ctx, command.KindRevokeKey, n.tenant, decision.KindNotFound)
+	share.LeaveChange()
+	f(n.ctx, command.KindDeleteModel, n.tenant, decision.KindNotFound)
+}
+
+func TestSandboxesDoNotFloodTheOperatorsAuditLog(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	for i := range 300 {
+		s, _, err := n.Access.CreateSandbox(n.ctx, n.w())
+		if i >= 200 && decision.KindOf(err) == decision.KindRateLimited {
+			return
+		}
+		if err == nil {
+			_, err = n.Access.DeleteSandbox(n.ctx, n.w(), s.TenantID)
+		}
+		if err != nil {
+			t.Fatal(i, err)
+		}
+	}
+	t.Error("no sandbox was refused")
 }

@@ -110,7 +110,7 @@ func (e *Engine) periodicTasks() []*task {
 		{name: "outages", interval: outcomes.OutageInterval, begin: always(func(context.Context, time.Time) { outages.Look(e.DecisionTime(), e.TakesWrites() == nil) })},
 		{name: "disk", interval: time.Second, begin: always(func(context.Context, time.Time) {
 			s := e.Node.Status()
-			e.Outcomes.WatchDisk(s.DiskBytes, s.DiskFree)
+			e.WatchDisk(s.DiskBytes, s.DiskFree)
 		})},
 		{name: "absent_nodes", interval: 2 * time.Second, begin: at(outcomes.NewAbsences(e.Outcomes).Look)},
 		{name: "lake", interval: min(time.Second, e.config.Lake.Every), leader: true, begin: func() work { return lakes.NewWriter(e.Lakes).Look }},

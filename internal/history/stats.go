@@ -66,7 +66,7 @@ func (s *Store) SummaryBytes(tenant uint32) int64 {
 	return 0
 }
 
-// DiskBytes estimates what a tenant's interactions take on disk, without the newest ones; 0 if that is not known.
+// DiskBytes estimates what a tenant's interactions, versions and audit entries take on disk, without the newest ones; 0 if that is not known.
 func (s *Store) DiskBytes(tenant uint32) uint64 {
 	im, err := s.acquire()
 	if err != nil {
@@ -77,6 +77,10 @@ func (s *Store) DiskBytes(tenant uint32) uint64 {
 	if t == nil {
 		return 0
 	}
-	bytes, _ := im.db.EstimateDiskUsage(spaceRange(kindRow, t.space))
-	return bytes
+	var all uint64
+	for _, kind := range kinds {
+		bytes, _ := im.db.EstimateDiskUsage(spaceRange(kind, t.space))
+		all += bytes
+	}
+	return all
 }

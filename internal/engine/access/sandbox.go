@@ -2,6 +2,8 @@ package access
 
 import (
 	"context"
+	"maps"
+	"sync"
 	"time"
 
 	"github.com/praetor-engine/praetor/api"
@@ -22,11 +24,37 @@ type (
 // sandboxLife is how long a sandbox lives.
 const sandboxLife = decision.Time(24 * time.Hour / time.Millisecond)
 
+// Each sandbox leaves two entries in the operator's audit log, which drops its oldest. So a tenant may make
+// sandboxBurst at a node, and then one in each sandboxInterval.
+const (
+	sandboxBurst    = 200
+	sandboxInterval = 30 * time.Second
+)
+
+type sandboxPace struct {
+	mu   sync.Mutex
+	paid map[string]time.Time // when a tenant has its whole burst again
+}
+
+// add counts n sandboxes of a tenant, and reports whether it may make another.
+func (p *sandboxPace) add(tenant string, n time.Duration) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := time.Now()
+	maps.DeleteFunc(p.paid, func(_ string, at time.Time) bool { return at.Before(now) })
+	debt := max(p.paid[tenant].Sub(now), 0) + n*sandboxInterval
+	p.paid[tenant] = now.Add(debt)
+	return debt <= (sandboxBurst-1)*sandboxInterval
+}
+
 // CreateSandbox makes a sandbox of the principal's tenant.
 func (s *Access) CreateSandbox(ctx context.Context, w core.Write) (Sandbox, core.Receipt, error) {
 	of, err := s.Machine.Directory.Tenant(w.Principal.TenantID)
 	if err != nil {
 		return Sandbox{}, core.Receipt{}, err
+	}
+	if !s.pace.add(of.ID, 0) {
+		return Sandbox{}, core.Receipt{}, decision.Errorf(decision.KindRateLimited, "this tenant has made too many sandboxes; it may make one every %v", sandboxInterval)
 	}
 	sandbox := catalogue.Sandbox{SandboxOf: of.ID, ExpiresAt: catalogue.FirstEnd(decision.Time(s.Node.Now())+sandboxLife, w.Principal.ExpiresAt)}
 	s.Machine.RLock()
@@ -45,6 +73,7 @@ func (s *Access) CreateSandbox(ctx context.Context, w core.Write) (Sandbox, core
 	if err != nil {
 		return Sandbox{}, receipt, err
 	}
+	s.pace.add(of.ID, 1)
 	if err := s.WaitApplied(ctx, receipt.Index); err != nil {
 		return Sandbox{}, receipt, err
 	}

@@ -32,7 +32,8 @@ type Core struct {
 	// Background is work that the node waits for when it closes.
 	Background sync.WaitGroup
 
-	look atomic.Pointer[Presence]
+	look    atomic.Pointer[Presence]
+	largest atomic.Pointer[string] // the tenant that CheckDisk refuses
 }
 
 // Ready is nil when the node can take writes: it is Serving and knows a leader.

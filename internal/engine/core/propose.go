@@ -31,6 +31,11 @@ func Do[T any](ctx context.Context, c *Core, h *command.Header, payload any) (v 
 	if err != nil {
 		return v, receipt, err
 	}
+	leave, err := c.admitChange(ctx, h, len(b))
+	if err != nil {
+		return v, receipt, err
+	}
+	defer leave()
 	result, err := c.Propose(ctx, h.Kind, h.Tenant, b)
 	if err != nil {
 		return v, receipt, err

@@ -6,7 +6,6 @@ import (
 	"math"
 	"sync/atomic"
 
-	"github.com/praetor-engine/praetor/cluster"
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/labels"
@@ -148,12 +147,6 @@ func (q *Quota) fitsQuota(tenant string, bytes int64) error {
 	return &decision.Error{Kind: decision.KindUnavailable, Reason: reasonQuota, Msg: fmt.Sprintf(
 		"this tenant and its sandboxes have about %d MiB of memory, %s; nothing was written: delete or reset models, delete sandboxes, "+
 			"or ask the operator for more memory; scores go on", q.machine.Shares.Account(t.Owner()).Bytes()/mib, why)}
-}
-
-// ErrDiskShare refuses the outcomes of a tenant that must leave the rest of the disk to the others.
-var ErrDiskShare = &decision.Error{
-	Kind: decision.KindUnavailable, Reason: cluster.ReasonDiskFull,
-	Msg: "the disk of this node is nearly full, and this tenant has the largest history; nothing was written: ask the operator for room",
 }
 
 const reasonQuota = "tenant_memory"

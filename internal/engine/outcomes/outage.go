@@ -94,7 +94,7 @@ func (s *Outcomes) refusedTenants() map[uint32]bool {
 	all, steady := map[uint32]bool{}, s.Steady()
 	for id, t := range s.Machine.Directory.Tenants() {
 		// A tenant that is Arriving has no clients yet.
-		if at := t.At(steady); at == catalogue.Leaving || at == catalogue.Left || at == catalogue.Entering || s.overQuota(id) || s.checkDisk(id) != nil {
+		if at := t.At(steady); at == catalogue.Leaving || at == catalogue.Left || at == catalogue.Entering || s.overQuota(id) || s.CheckDisk(id) != nil {
 			all[t.Ordinal] = true
 		}
 	}

@@ -27,7 +27,6 @@ type Outcomes struct {
 	marks         marks
 	start         start
 	refusals      refusals
-	largest       atomic.Pointer[string] // the tenant that checkDisk refuses
 }
 
 // New returns what records outcomes on a node.

@@ -94,7 +94,7 @@ func (s *Outcomes) proposePortion(ctx context.Context, w *core.Write, families i
 
 // admit refuses outcomes that the disk or the memory has no room for. See overQuota for what it notes.
 func (s *Outcomes) admit(tenant string, first *Input, bytes int64) error {
-	if err := s.checkDisk(tenant); err != nil {
+	if err := s.CheckDisk(tenant); err != nil {
 		return err
 	}
 	err := s.Memory.Admit(tenant, bytes)

@@ -1,0 +1,24 @@
+package admission
+
+import (
+	"context"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+)
+
+// ChangesUnderWay is how many changes of one tenant a node has in the log at a time.
+const ChangesUnderWay = 4
+
+// EnterChange waits until the tenant may send another change. LeaveChange ends it.
+func (s *Share) EnterChange(ctx context.Context) error {
+	select {
+	case s.changes <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return &decision.Error{Kind: decision.KindUnavailable, Reason: "tenant_share", Err: ctx.Err(),
+			Msg: "the request waited too long behind other changes of this tenant; nothing was written: send fewer at a time"}
+	}
+}
+
+// LeaveChange lets the next change in.
+func (s *Share) LeaveChange() { <-s.changes }

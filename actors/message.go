@@ -34,6 +34,7 @@ type Rules struct {
 	OfferNumbers bool // command.LevelOfferNumbers
 	Terms        bool // command.LevelTerms
 	LateNumbers  bool // command.LevelLateNumbers
+	CrossHash    bool // command.LevelCrossHash
 }
 
 // Replay is outcomes to be observed again, in log order.

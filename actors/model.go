@@ -255,6 +255,9 @@ func (a *modelActor) follow(r Rules) {
 		l.SetTerms(r.Terms)
 		l.SetLateNumbers(r.LateNumbers)
 	}
+	if l, ok := a.learner.(interface{ SetCrossHash(bool) }); ok {
+		l.SetCrossHash(r.CrossHash)
+	}
 }
 
 // wasOpen reports whether an outcome's decision was open when a training ended. The training took

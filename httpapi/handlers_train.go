@@ -143,7 +143,11 @@ func (s *Server) listJobs(rq *request) error {
 }
 
 func (s *Server) getJob(rq *request) error {
-	return rq.answer(s.engine.Jobs.Get(rq.ctx, rq.tenant(), rq.about))
+	job, err := s.engine.Jobs.Get(rq.ctx, rq.tenant(), rq.about)
+	if err == nil {
+		rq.wrote(s.engine.Jobs.Receipt(rq.ctx, &job))
+	}
+	return rq.answer(job, err)
 }
 
 func (s *Server) cancelJob(rq *request) error {

@@ -1743,7 +1743,7 @@ paths:
       tags: [training]
       x-role: viewer
       summary: Follow a job
-      description: Whichever node runs it. While a node does not answer, a job that no other one knows is 503, not 404.
+      description: Whichever node runs it. While a node does not answer, a job that no other one knows is 503, not 404. One that has succeeded comes with X-Applied-Index, as a write does.
       parameters:
         - {$ref: "#/components/parameters/JobID"}
         - {$ref: "#/components/parameters/Tenant"}
@@ -1754,6 +1754,7 @@ paths:
           description: the job
           headers:
             X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
+            X-Applied-Index: {$ref: "#/components/headers/AppliedIndex"}
             X-Stale: {$ref: "#/components/headers/Stale"}
           content:
             application/json:

@@ -17,7 +17,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/machine"
 )
 
-// An older node cannot read a trained state with crossed sets.
+// An older node cannot read a trained state with crossed sets, or with the newer hash.
 func TestCrossedSetsWaitForTheirLevel(t *testing.T) {
 	t.Parallel()
 	n := fresh(t)
@@ -34,6 +34,16 @@ func TestCrossedSetsWaitForTheirLevel(t *testing.T) {
 		n.train(m.ID)
 		if state := n.state(m.ID); strings.Contains(state, `"sets"`) != (level == command.LevelSets) {
 			t.Errorf("level %d: got the state %s, want sets only from level %d", level, state, command.LevelSets)
+		}
+	}
+	online := n.model("online", decision.OnlineLearner)
+	for _, level := range []uint8{command.LevelCrossHash - 1, command.LevelCrossHash} {
+		n.applyAtLevel(level)
+		for _, id := range []string{m.ID, online.ID} {
+			n.train(id)
+			if state := n.state(id); strings.Contains(state, `"crossHash"`) != (level == command.LevelCrossHash) {
+				t.Errorf("level %d: got the state %s, want crossHash only from level %d", level, state, command.LevelCrossHash)
+			}
 		}
 	}
 }
@@ -74,6 +84,9 @@ func TestAStateWithCrossedSetsNeedsItsLevel(t *testing.T) {
 		}
 		if err := write(n, old.ID); err != nil || n.Node.Level() != command.LevelSets {
 			t.Errorf("%s: got %v and level %d, want level %d", name, err, n.Node.Level(), command.LevelSets)
+		}
+		if n.model("hash", decision.OnlineLearner, "modelState", `{"crossHash":"product"}`); n.Node.Level() != command.LevelCrossHash {
+			t.Errorf("a state with crossHash: got level %d, want %d", n.Node.Level(), command.LevelCrossHash)
 		}
 		n.stop()
 	}

@@ -26,6 +26,8 @@ type TrainOptions struct {
 	PlainSets bool
 	// NoTerms makes a contextual bandit that builds below command.LevelTerms can read.
 	NoTerms bool
+	// OldCrosses makes crosses that builds below command.LevelCrossHash can read.
+	OldCrosses bool
 	// Memory bounds the bytes of the names and values that a training counts, and of the rows
 	// that it caches; 0: any.
 	Memory int

@@ -320,6 +320,6 @@ func (m *Machine) rules() actors.Rules {
 	level := m.Catalogue.Settings().Level
 	return actors.Rules{
 		Bounded: level >= command.LevelBounded, OfferNumbers: level >= command.LevelOfferNumbers,
-		Terms: level >= command.LevelTerms, LateNumbers: level >= command.LevelLateNumbers,
+		Terms: level >= command.LevelTerms, LateNumbers: level >= command.LevelLateNumbers, CrossHash: level >= command.LevelCrossHash,
 	}
 }

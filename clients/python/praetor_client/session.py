@@ -98,7 +98,7 @@ class Session:
 
         response = yield from self._send(method, path, headers, content)
         applied = int(response.headers.get("X-Applied-Index", 0))
-        if write:
+        if write or "X-Stale" not in response.headers:  # a job that has succeeded has an index too
             self.written = max(self.written, applied)
             if not outcomes:
                 self.changed = max(self.changed, applied)

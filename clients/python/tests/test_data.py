@@ -141,6 +141,16 @@ def test_train_warns_of_ignored_silence() -> None:
         steps.send(httpx.Response(202, json=job))
 
 
+def test_reads_and_scores_wait_for_a_training() -> None:
+    session = Session(["http://node"], None)
+    steps = operations.train(session, "m")
+    next(steps)
+    steps.send(httpx.Response(202, json={"status": "running", "jobId": "j"}))
+    next(steps)
+    steps.send(httpx.Response(200, json={"status": "succeeded"}, headers={"X-Applied-Index": "9"}))
+    assert session.written == session.changed == 9
+
+
 def test_offers_have_a_column(client: Client) -> None:
     """Of two offers one is always accepted, whatever the customer."""
     client.create_model("offers", "contextual_bandit", family="offers")

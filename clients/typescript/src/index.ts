@@ -257,7 +257,7 @@ export class Client {
 
     const { response, text } = await this.#send(call.path + (query && "?" + query), init);
     const applied = Number(response.headers.get("X-Applied-Index") ?? 0);
-    if (write) {
+    if (write || !response.headers.has("X-Stale")) { // a job that has succeeded has an index too
       this.#written = Math.max(this.#written, applied);
       if (call.kind !== "outcome") this.#changed = Math.max(this.#changed, applied);
     }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -167,6 +168,17 @@ func (s *Jobs) TrainedElsewhere(ctx context.Context, tenant, model string) error
 // Get returns a job, whichever node runs it.
 func (s *Jobs) Get(ctx context.Context, tenant, id string) (api.Job, error) {
 	return s.askJob(ctx, &jobQuestion{What: askJob, Tenant: tenant, Job: id})
+}
+
+// Receipt returns an index of the log at which the result of a job is visible: another node may have run it.
+// There is none before the job has succeeded, or without a leader.
+func (s *Jobs) Receipt(ctx context.Context, job *api.Job) core.Receipt {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	if job.Status != JobSucceeded || s.Stale() || s.Barrier(ctx) != nil {
+		return core.Receipt{}
+	}
+	return core.Receipt{Index: s.AppliedIndex()}
 }
 
 // Cancel asks a job to end and returns it as it then is; one that has ended

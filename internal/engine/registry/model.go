@@ -128,11 +128,14 @@ func configuring(w *core.Write, kind command.Kind, f *catalogue.ModelFields) *co
 func levelOf(state json.RawMessage) uint8 {
 	type offer struct{ FirstTerms *struct{} }
 	var s struct {
-		Crosses struct{ Sets json.RawMessage } // of a logistic regression
-		Offers  []offer                        // of a contextual bandit
+		Crosses   struct{ Sets json.RawMessage } // of a logistic regression
+		Offers    []offer                        // of a contextual bandit
+		CrossHash string                         // of both linear models
 	}
 	_ = json.Unmarshal(state, &s) // what is no object has none
 	switch {
+	case s.CrossHash != "":
+		return command.LevelCrossHash
 	case slices.ContainsFunc(s.Offers, func(o offer) bool { return o.FirstTerms != nil }):
 		return command.LevelTerms
 	case s.Crosses.Sets != nil:

@@ -15,5 +15,20 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 		return learn.Trained{}, err
 	}
 	all.noTerms, fitting.noTerms = opts.NoTerms, opts.NoTerms
-	return learn.TrainInOrder(ctx, "contextual.Train", all, fitting, src, opts)
+	rare := &learn.RareOffers{Source: src}
+	trained, err := learn.TrainInOrder(ctx, "contextual.Train", all, fitting, rare, opts)
+	if err != nil {
+		return trained, err
+	}
+	shifts, err := rare.Shifts(ctx, all.Publish)
+	if err != nil || len(shifts) == 0 {
+		return trained, err
+	}
+	for id, by := range shifts {
+		if c := all.offers.Find(id); c != nil {
+			c.State.w[0] += by
+		}
+	}
+	trained.State = all.AppendState(nil)
+	return trained, nil
 }

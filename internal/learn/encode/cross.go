@@ -104,9 +104,29 @@ func (l Level) Bin(x float64) Level {
 
 var fifths = [...]float64{-0.8416, -0.2533, 0.2533, 0.8416}
 
+// CrossHash is how two levels give a bucket. It is part of learned states.
+type CrossHash string
+
+const (
+	// SumHash is that of states from before command.LevelCrossHash. Values that differ only in their last
+	// byte have evenly spaced levels. So "offer1" with "region2" may share the weight of "offer2" with "region1".
+	SumHash CrossHash = ""
+	// ProductHash has only the collisions of chance.
+	ProductHash CrossHash = "product"
+)
+
+// ReadCrossHash reads the key "crossHash" of a state.
+func (o Object) ReadCrossHash() CrossHash {
+	return CrossHash(o.Choice("crossHash", string(SumHash), string(ProductHash)))
+}
+
 // Bucket returns the bucket of a pair of levels in either order.
-func Bucket(a, b Level) uint32 {
-	return uint32(hash.Murmur(uint64(a)+uint64(b)) % CrossBuckets)
+func (h CrossHash) Bucket(a, b Level) uint32 {
+	pair := a * b // both are odd, so no bit is lost
+	if h == SumHash {
+		pair = a + b
+	}
+	return uint32(hash.Murmur(uint64(pair)) % CrossBuckets)
 }
 
 // fewValues bounds the categories that MeanCross looks at.

@@ -23,6 +23,7 @@ import (
 //	        memberCrosses [from, to) the same for the offer with members of sets
 type design struct {
 	encoder
+	hash    encode.CrossHash
 	rows    int
 	fitting int       // rows [0, fitting) are not held out
 	numbers []float32 // rows × N
@@ -245,7 +246,7 @@ func (r *designRow) end() {
 	d := r.d
 	for i, p := range d.pairs {
 		if a, b := d.levels[p.a], d.levels[p.b]; a != 0 && b != 0 {
-			d.crosses[r.i*len(d.pairs)+i] = 1 + encode.Bucket(a, b)
+			d.crosses[r.i*len(d.pairs)+i] = 1 + d.hash.Bucket(a, b)
 		}
 	}
 	if r.d.sets {
@@ -254,7 +255,7 @@ func (r *designRow) end() {
 	if d.offer >= 0 && d.levels[d.offer] != 0 {
 		from := len(d.memberCrosses)
 		for _, m := range d.toCross {
-			d.memberCrosses = append(d.memberCrosses, 1+encode.Bucket(d.levels[d.offer], m.level))
+			d.memberCrosses = append(d.memberCrosses, 1+d.hash.Bucket(d.levels[d.offer], m.level))
 			d.memberColumns = append(d.memberColumns, m.column)
 		}
 		d.crossSpans[r.i] = span{uint32(from), uint32(len(d.memberCrosses))}

@@ -46,7 +46,7 @@ func (d *design) fold(m *model) *table {
 	}
 	if d.hasCrosses() {
 		b.crosses = slices.Clone(m.crosses()[1:])
-		b.crossed = m.cfg.crosses
+		b.crossed, b.hash = m.cfg.crosses, d.hash
 	}
 	return b.table()
 }

@@ -67,22 +67,29 @@ func (m *model) hasMisfits(d *design) bool {
 	return len(worst) > 0
 }
 
-// correct moves each misfit by a step of Newton's method, of at most 1 in log-odds. One after the other,
-// as several may have the same cause. The model must have no penalties.
+// correct moves each misfit by steps of Newton's method, each of at most 1 in log-odds, until it is within
+// a standard error. One after the other, as several may have the same cause. The model must have no penalties.
 func (m *model) correct(ctx context.Context, d *design, rows int) error {
 	worst, limit := m.misfits(d, rows)
 	for _, h := range worst {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		var r residual
+		var own []int
 		for i := range rows {
 			if slices.Contains(d.rowCrosses(i), h) || slices.Contains(d.rowMemberCrosses(i), h) {
-				r.add(residualOf(d.labels[i], m.margin(d, i)))
+				own = append(own, i)
 			}
 		}
-		if j := m.crossed + int(h); r.surprise() > limit {
-			m.move(j, min(max(r.sum/r.curvature, -1), 1)/encode.CrossScale, 0)
+		for _, least := range [...]float64{limit, 1, 1, 1} {
+			var r residual
+			for _, i := range own {
+				r.add(residualOf(d.labels[i], m.margin(d, i)))
+			}
+			if !(r.surprise() > least) {
+				break
+			}
+			m.move(m.crossed+int(h), min(max(r.sum/r.curvature, -1), 1)/encode.CrossScale, 0)
 		}
 	}
 	return nil

@@ -61,7 +61,7 @@ func TestSetsAreCrossedWithTheOffer(t *testing.T) {
 
 // An older build reads no sets, so a training for it leaves them out of the crosses.
 func TestPlainSetsGiveTheOldState(t *testing.T) {
-	trained, err := Train(t.Context(), learn.Spec{}, fans(1)[:500], learn.TrainOptions{PlainSets: true})
+	trained, err := Train(t.Context(), learn.Spec{}, fans(1)[:500], learn.TrainOptions{PlainSets: true, OldCrosses: true})
 	if err != nil || trained.State[0] != stateVersion {
 		t.Errorf("got %v and a state that begins with %.1q, want version %d", err, trained.State, stateVersion)
 	}

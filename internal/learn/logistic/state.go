@@ -24,8 +24,9 @@ type stateJSON struct {
 	Ranges map[string]rangeJSON `json:"ranges,omitempty"`
 	// Averages has what a field adds to the log-odds of the average row: explanations
 	// start there.
-	Averages map[string]float64 `json:"averages,omitempty"`
-	Crosses  *crossesJSON       `json:"crosses,omitempty"`
+	Averages  map[string]float64 `json:"averages,omitempty"`
+	Crosses   *crossesJSON       `json:"crosses,omitempty"`
+	CrossHash encode.CrossHash   `json:"crossHash,omitempty"`
 }
 
 type rangeJSON struct {
@@ -71,6 +72,7 @@ func readState(raw json.RawMessage, p *decision.Problems) *table {
 	}
 	if o.Has("crosses") {
 		b.readCrosses(o.Object("crosses"))
+		b.hash = o.ReadCrossHash()
 	}
 	return b.table()
 }
@@ -106,7 +108,7 @@ func (b *builder) readCrosses(o encode.Object) {
 func (t *table) json() (json.RawMessage, error) {
 	s := stateJSON{
 		Bias: t.bias, Weights: make(map[string]float64), Means: make(map[string]float64),
-		Ranges: make(map[string]rangeJSON), Averages: make(map[string]float64), Crosses: t.crossesJSON(),
+		Ranges: make(map[string]rangeJSON), Averages: make(map[string]float64), Crosses: t.crossesJSON(), CrossHash: t.hash,
 	}
 	for i := range t.fields {
 		f := &t.fields[i]
@@ -166,7 +168,7 @@ func (t *table) crossedSets() (names []string) {
 
 // The binary state:
 //
-//	byte     version, 2; 3 with crossed sets, which need command.LevelSets
+//	byte     version, 2; 3 with crossed sets, which need command.LevelSets; 4 with encode.ProductHash
 //	float    bias
 //	uvarint  number of fields, each, ascending by name:
 //	  string   name
@@ -183,16 +185,19 @@ func (t *table) crossedSets() (names []string) {
 //	  uvarint  number of weights, each, ascending by bucket:
 //	    uvarint  bucket
 //	    float    weight
-//	in version 3, for each field:
+//	from version 3, for each field:
 //	  bool     whether it is a crossed set
 const (
 	stateVersion = 2
 	setsVersion  = 3
+	hashVersion  = 4
 )
 
 func (t *table) append(b []byte) []byte {
 	version := byte(stateVersion)
-	if t.crossedSets() != nil {
+	if t.hash == encode.ProductHash {
+		version = hashVersion
+	} else if t.crossedSets() != nil {
 		version = setsVersion
 	}
 	b = append(b, version)
@@ -216,7 +221,7 @@ func (t *table) append(b []byte) []byte {
 		}
 	}
 	b = t.appendCrosses(b)
-	if version == setsVersion {
+	if version >= setsVersion {
 		for i := range t.fields {
 			b = wire.AppendBool(b, t.fields[i].crossedSet)
 		}
@@ -252,8 +257,8 @@ func (t *table) appendCrosses(b []byte) []byte {
 func decodeState(s string) (*table, error) {
 	r := wire.NewReader(s)
 	version := r.Byte()
-	if version != stateVersion && version != setsVersion {
-		r.Fail("got version %d, want %d or %d", version, stateVersion, setsVersion)
+	if version < stateVersion || version > hashVersion {
+		r.Fail("got version %d, want %d to %d", version, stateVersion, hashVersion)
 	}
 	t := &table{bias: r.Float()}
 	n := r.Count(3) // a field takes at least a length, a flag and a count
@@ -267,11 +272,14 @@ func decodeState(s string) (*table, error) {
 	if r.Bool() {
 		t.decodeCrosses(&r)
 	}
-	if version == setsVersion {
+	if version == hashVersion {
+		t.hash = encode.ProductHash
+	}
+	if version >= setsVersion {
 		for i := range t.fields {
 			t.fields[i].crossedSet = r.Bool()
 		}
-		if t.crosses == nil || t.crossedSets() == nil {
+		if t.crosses == nil || version == setsVersion && t.crossedSets() == nil {
 			r.Fail("got version %d without crossed sets", version)
 		}
 	}

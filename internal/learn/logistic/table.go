@@ -16,7 +16,8 @@ type table struct {
 	fields  []field        // ascending by name
 	crosses []float64      // by bucket; nil: there are none
 	crossed encode.Crosses // which fields they are of
-	sets    bool           // whether it was made with crossed sets
+	hash    encode.CrossHash
+	sets    bool // whether it was made with crossed sets
 }
 
 // field has the weights of one field's number, of its categories, or of both.
@@ -196,7 +197,7 @@ func (t *table) cross(a, b encode.Level) float64 {
 	if a == 0 || b == 0 {
 		return 0
 	}
-	return encode.CrossScale * t.crosses[encode.Bucket(a, b)]
+	return encode.CrossScale * t.crosses[t.hash.Bucket(a, b)]
 }
 
 // pair returns what two crossed fields add.
@@ -287,6 +288,7 @@ type builder struct {
 	fields  map[string]*field
 	crosses []float64
 	crossed encode.Crosses
+	hash    encode.CrossHash
 }
 
 func newBuilder() *builder { return &builder{fields: make(map[string]*field)} }
@@ -314,7 +316,7 @@ func (b *builder) category(name, value string, weight float64) {
 }
 
 func (b *builder) table() *table {
-	t := &table{bias: b.bias, fields: make([]field, 0, len(b.fields)), crosses: b.crosses, crossed: b.crossed}
+	t := &table{bias: b.bias, fields: make([]field, 0, len(b.fields)), crosses: b.crosses, crossed: b.crossed, hash: b.hash}
 	for _, f := range b.fields {
 		t.fields = append(t.fields, *f)
 	}

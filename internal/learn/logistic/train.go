@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"math/rand/v2"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -26,10 +27,14 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 		cfg.seed = opts.Seed
 	}
 	t := training{cfg: cfg, opts: &opts, rng: rand.New(rand.NewPCG(cfg.seed, 0)), remember: examplecache.LimitOf(&opts)}
-	if err := t.read(ctx, &spec, src); err != nil {
+	rare := &learn.RareOffers{Source: src}
+	if err := t.read(ctx, &spec, rare); err != nil {
 		return learn.Trained{}, err
 	}
 	metrics, err := t.fit(ctx)
+	if err == nil {
+		err = t.lowerRareOffers(ctx, rare)
+	}
 	if err != nil {
 		return learn.Trained{}, err
 	}
@@ -91,6 +96,9 @@ func (t *training) read(ctx context.Context, spec *learn.Spec, src learn.Source)
 	}
 	places := newLayout(p, t.rng)
 	t.d = newDesign(p, &t.cfg.crosses, t.opts.PlainSets)
+	if !t.opts.OldCrosses {
+		t.d.hash = encode.ProductHash
+	}
 	for i := range t.d.columns {
 		if c := &t.d.columns[i]; c.numeric && len(t.warnings) < encode.MaxCodeWarnings {
 			sample := p.fields[c.name].sample.Values
@@ -178,6 +186,20 @@ func (t *training) fit(ctx context.Context) (learn.Metrics, error) {
 		t.m, metrics = m, corrected
 	}
 	return metrics, err
+}
+
+func (t *training) lowerRareOffers(ctx context.Context, rare *learn.RareOffers) error {
+	offer := slices.IndexFunc(t.d.columns, func(c column) bool { return c.name == learn.FieldOfferID })
+	if offer < 0 || t.cfg.l1+t.cfg.l2 > 0 {
+		return nil
+	}
+	shifts, err := rare.Shifts(ctx, func() learn.View { return t.d.fold(t.m) })
+	for id, by := range shifts {
+		if h, known := t.d.columns[offer].index[id]; known {
+			t.m.w[t.d.n+int(h)] += by
+		}
+	}
+	return err
 }
 
 // chanceLoss is by how much the loss of all held-out rows together may be higher by chance.

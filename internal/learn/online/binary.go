@@ -13,7 +13,7 @@ import (
 
 // The binary state:
 //
-//	byte     version, 2
+//	byte     version, 2; 3 with encode.ProductHash
 //	bool     whether it is normalised
 //	byte     optimizer
 //	uvarint  progressive count
@@ -42,11 +42,15 @@ import (
 //
 // where sums are a float, the weight; n, when the optimizer is adagrad or ftrl;
 // z, when it is ftrl.
-const stateVersion = 2
+const stateVersion, hashVersion = 2, 3
 
 // AppendState implements learn.Learner.
 func (l *learner) AppendState(b []byte) []byte {
-	b = append(b, stateVersion)
+	version := byte(stateVersion)
+	if l.hash == encode.ProductHash {
+		version = hashVersion
+	}
+	b = append(b, version)
 	b = wire.AppendBool(b, l.normalize)
 	b = append(b, byte(l.cfg.optimizer))
 	b = wire.AppendUvarint(b, l.progressive.count)
@@ -134,8 +138,10 @@ type decoder struct {
 // decode reads a state and reports whether it is normalised.
 func (l *learner) decode(s string) (normalized bool, err error) {
 	r := decoder{Reader: wire.NewReader(s), l: l}
-	if version := r.Byte(); version != stateVersion {
-		r.Fail("got version %d, want %d", version, stateVersion)
+	if version := r.Byte(); version == hashVersion {
+		l.hash = encode.ProductHash
+	} else if version != stateVersion {
+		r.Fail("got version %d, want %d or %d", version, stateVersion, hashVersion)
 	}
 	r.normalized = r.Bool()
 	if l.from = optimizer(r.Byte()); l.from > ftrl {

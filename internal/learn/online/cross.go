@@ -2,6 +2,7 @@ package online
 
 import (
 	"math"
+	"slices"
 	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -35,6 +36,19 @@ func (c *crosses) publish() {
 // of returns w·x of a bucket as published.
 func (c *crosses) of(bucket uint32) float64 {
 	return math.Float64frombits(c.public[bucket].Load()) * encode.CrossScale
+}
+
+// SetCrossHash with false has a fresh learner hash its crosses as older builds do. It is not part of the state.
+func (l *learner) SetCrossHash(product bool) { l.oldCrosses = !product }
+
+// chooseHash gives a learner without outcomes the better hash, unless crosses were imported.
+func (l *learner) chooseHash() {
+	if l.progressive.count > 0 || l.oldCrosses || !l.normalize {
+		return
+	}
+	if l.crosses == nil || !slices.ContainsFunc(l.crosses.learned[:], func(s sums) bool { return s != sums{} }) {
+		l.hash, l.grown = encode.ProductHash, true
+	}
 }
 
 var offerLevel = encode.FieldLevel(learn.FieldOfferID)
@@ -75,14 +89,14 @@ func levelIn(fields []field, v *decision.Field, live bool) encode.Level {
 	return f.level.Bin(x)
 }
 
-// eachPair calls f for the buckets of a row's values of two fields.
-func eachPair(fields []field, row decision.Row, pair *encode.Pair, live bool, f func(bucket uint32)) {
+// eachPair calls f for the levels of a row's values of two fields.
+func eachPair(fields []field, row decision.Row, pair *encode.Pair, live bool, f func(a, b encode.Level)) {
 	from, to := row.Find(pair.Second)
 	for i, j := row.Find(pair.First); i < j; i++ {
 		a := levelIn(fields, &row[i], live)
 		for k := from; k < to && a != 0; k++ {
 			if b := levelIn(fields, &row[k], live); b != 0 {
-				f(encode.Bucket(a, b))
+				f(a, b)
 			}
 		}
 	}

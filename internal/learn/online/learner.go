@@ -25,6 +25,8 @@ type learner struct {
 	features    int      // of all fields
 	bytes       int      // as of the view
 	crosses     *crosses // nil: there are none yet
+	hash        encode.CrossHash
+	oldCrosses  bool // see SetCrossHash
 	progressive progressive
 
 	outcomes atomic.Uint64 // progressive.count, as published
@@ -179,6 +181,7 @@ func (l *learner) offers() int {
 // Observe implements learn.Learner: it takes in the numbers, predicts, and moves
 // the weights of the row's features.
 func (l *learner) Observe(ex *learn.Example) {
+	l.chooseHash()
 	weight := min(ex.Weight, largest)
 	p := l.predict(ex.Row, weight)
 	l.progressive.add(p, weight, ex.Positive)
@@ -246,7 +249,7 @@ func (l *learner) predict(row decision.Row, weight float64) float64 {
 	}
 	for i := range l.cfg.crosses.Pairs {
 		if l.crosses != nil {
-			eachPair(l.fields, row, &l.cfg.crosses.Pairs[i], true, func(bucket uint32) { z += l.takeCross(bucket) })
+			eachPair(l.fields, row, &l.cfg.crosses.Pairs[i], true, func(a, b encode.Level) { z += l.takeCross(l.hash.Bucket(a, b)) })
 		}
 	}
 	return encode.Sigmoid(z)
@@ -270,7 +273,7 @@ func (l *learner) takeField(f *field, values decision.Row, offer encode.Level, w
 			continue
 		}
 		if level := f.levelOf(&values[i], ft, x); level != 0 {
-			sum += l.takeCross(encode.Bucket(offer, level))
+			sum += l.takeCross(l.hash.Bucket(offer, level))
 		}
 	}
 	if found {

@@ -19,6 +19,7 @@ type stateJSON struct {
 	Normalizer map[string]momentsJSON `json:"normalizer,omitzero"`
 	Averages   map[string]usualJSON   `json:"averages,omitempty"`
 	Crosses    map[string]crossJSON   `json:"crosses,omitempty"`
+	CrossHash  encode.CrossHash       `json:"crossHash,omitempty"`
 	Optimizer  *optimizerJSON         `json:"optimizer,omitempty"`
 	Validation progressiveJSON        `json:"progressive"`
 }
@@ -95,7 +96,7 @@ func (l *learner) StateJSON() (json.RawMessage, error) {
 			s.Averages[l.fields[i].name] = usualJSON{u.mean, u.rows, u.since}
 		}
 	}
-	s.Crosses = l.crosses.json()
+	s.Crosses, s.CrossHash = l.crosses.json(), l.hash
 	if l.cfg.optimizer != sgd {
 		s.Optimizer = &optimizerJSON{Type: optimizerNames[l.cfg.optimizer], Features: make(map[string]sumsJSON)}
 	}
@@ -157,6 +158,7 @@ func (l *learner) readState(o encode.Object) {
 	im.readOptimizer(o.Object("optimizer"))
 	im.readAverages(o.Object("averages"))
 	l.readCrosses(o.Object("crosses"))
+	l.hash = o.ReadCrossHash()
 	p := o.Object("progressive")
 	l.progressive = progressive{
 		count:  uint64(p.Int("count", 0, 0, 1<<53-1)),

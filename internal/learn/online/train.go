@@ -33,10 +33,12 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 		return learn.Trained{}, err
 	}
 	all, fitting := newLearner(spec, cfg), newLearner(spec, cfg)
+	all.oldCrosses, fitting.oldCrosses = opts.OldCrosses, opts.OldCrosses
 	if !cfg.normalize {
 		return learn.TrainInOrder(ctx, "online.Train", all, fitting, src, opts)
 	}
-	src, err := learn.ShuffleIfSorted(ctx, examplecache.Remember(src, examplecache.LimitOf(&opts), all.inputs.Uses))
+	rare := &learn.RareOffers{Source: src}
+	src, err := learn.ShuffleIfSorted(ctx, examplecache.Remember(rare, examplecache.LimitOf(&opts), all.inputs.Uses))
 	if err != nil {
 		return learn.Trained{}, err
 	}
@@ -52,6 +54,10 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 		if err := refine(ctx, all, fitting, src, &trained, &opts); err != nil {
 			return learn.Trained{}, err
 		}
+		if err := all.lowerRareOffers(ctx, rare); err != nil {
+			return learn.Trained{}, err
+		}
+		trained.State = all.AppendState(nil)
 	}
 	for i := range all.fields {
 		if f := &all.fields[i]; f.number != nil && f.number.scaled != nil && len(trained.Metrics.Warnings) < encode.MaxCodeWarnings {
@@ -90,8 +96,18 @@ func refine(ctx context.Context, all, fitting *learner, src learn.Source, traine
 		}
 		opts.Report(0.5 + 0.5*float64(pass)/float64(best))
 	}
-	trained.State = all.AppendState(nil)
 	return nil
+}
+
+func (l *learner) lowerRareOffers(ctx context.Context, rare *learn.RareOffers) error {
+	shifts, err := rare.Shifts(ctx, l.Publish)
+	l.each(func(f *feature, in *field, category string) {
+		if by := shifts[category]; by != 0 && in != nil && in.name == learn.FieldOfferID {
+			f.weight += by
+			f.adopt(&l.cfg)
+		}
+	})
+	return err
 }
 
 // repeat makes another pass over rows that were learned. It starts from the weights, with the steps

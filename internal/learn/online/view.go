@@ -16,6 +16,7 @@ type view struct {
 	fields   []field
 	offers   uint8 // bits of the offer's fields that it has
 	crosses  *crosses
+	hash     encode.CrossHash
 	crossed  encode.Crosses
 	outcomes *atomic.Uint64
 	plain    bool
@@ -63,7 +64,7 @@ func (l *learner) Publish() learn.View {
 	if l.view == nil || l.grown {
 		l.grown = false
 		l.bytes = l.measure()
-		l.view = &view{bias: l.bias, fields: slices.Clone(l.fields), crosses: l.crosses, crossed: l.cfg.crosses, outcomes: &l.outcomes, plain: !l.normalize}
+		l.view = &view{bias: l.bias, fields: slices.Clone(l.fields), crosses: l.crosses, hash: l.hash, crossed: l.cfg.crosses, outcomes: &l.outcomes, plain: !l.normalize}
 		for i := range l.fields {
 			l.fields[i].shared = true
 			l.view.offers |= l.fields[i].offer
@@ -128,7 +129,7 @@ func (v *view) average(missing uint8, explain bool, res *learn.Result) (sum floa
 
 // pair returns what two crossed fields add.
 func (v *view) pair(req *learn.Request, pair *encode.Pair, res *learn.Result) (sum float64) {
-	eachPair(v.fields, req.Row, pair, false, func(bucket uint32) { sum += v.crosses.of(bucket) })
+	eachPair(v.fields, req.Row, pair, false, func(a, b encode.Level) { sum += v.crosses.of(v.hash.Bucket(a, b)) })
 	if req.Explain && sum != 0 {
 		res.Explanations = append(res.Explanations, learn.Explanation{Name: pair.Name, Value: sum})
 	}
@@ -172,7 +173,7 @@ func (v *view) cross(offer, value encode.Level) float64 {
 	if offer == 0 || value == 0 {
 		return 0
 	}
-	return v.crosses.of(encode.Bucket(offer, value))
+	return v.crosses.of(v.hash.Bucket(offer, value))
 }
 
 func (v *view) meanCross(offer encode.Level, f *field, value *decision.Field) float32 {

@@ -290,7 +290,8 @@ func TestTheLargestHistoryLeavesTheRestOfTheDisk(t *testing.T) {
 		}
 	}
 	f("its neighbour", "other", 1000, 150, false)
-	f("with room", n.tenant, 1000, 250, false)
+	f("with room", n.tenant, 1000, 550, false)
+	f("half of a small disk", n.tenant, 1000, 450, true)
 	f("other files fill the disk", n.tenant, 1<<40, 150, false)
 }
 

@@ -10,7 +10,8 @@ import (
 
 // WatchDisk takes the size of the node's disk and its free bytes.
 func (c *Core) WatchDisk(size, free uint64) {
-	short, largest := min(size/5, 1<<30), "" // twice what the log leaves free
+	// Twice what the log leaves free. On a small disk that is less than a tenant writes between two looks.
+	short, largest := max(min(size/5, 1<<30), min(size/2, 384<<20)), ""
 	if free < short {
 		bytes := map[string]uint64{}
 		for _, t := range c.Machine.Directory.Tenants() {

@@ -260,19 +260,6 @@ func (a *modelActor) follow(r Rules) {
 	}
 }
 
-// wasOpen reports whether an outcome's decision was open when a training ended. The training took
-// such a decision with its silence, or left it out with its success. What comes later is mostly
-// silence, and would make the model expect too little. anyWindow allows for decisions with a longer
-// window than the model's own.
-func (a *modelActor) wasOpen(o *decision.Outcome, trainedAt int64, anyWindow bool) bool {
-	window := int64(a.spec.Reward.Window)
-	if !a.spec.Reward.Silence || !anyWindow && o.At > trainedAt+window {
-		return false
-	}
-	at, ok := o.DecidedAt()
-	return ok && int64(at) <= trainedAt && (int64(at) > trainedAt-window || anyWindow && o.At > trainedAt)
-}
-
 // predict is what the model, as it is, says of an example. A bandit draws its
 // scores and an endpoint is not asked here: they say nothing.
 func (a *modelActor) predict(ex *learn.Example, asOlderBuilds bool) (score float64, ok bool) {
@@ -310,7 +297,7 @@ func (a *modelActor) install(msg *Install) error {
 	}
 	a.follow(msg.Rules)
 	return msg.Since.Each(func(o *decision.Outcome) {
-		if msg.TrainedAt == 0 || !a.wasOpen(o, msg.TrainedAt, false) {
+		if msg.TrainedAt == 0 || !a.spec.WasOpen(o, msg.TrainedAt, false) {
 			a.relearn(o)
 		}
 	})

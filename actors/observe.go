@@ -39,7 +39,7 @@ func (a *modelActor) observe(msg *Observe) {
 			joined.Original = nil
 			o = &joined
 		}
-		open := msg.Trained && a.wasOpen(o, msg.Since, msg.AnyWindow)
+		open := msg.Trained && a.spec.WasOpen(o, msg.Since, msg.AnyWindow)
 		var early takers // of the decision's provisional silence
 		if at, ok := countedAt(o); ok {
 			early = took(at)

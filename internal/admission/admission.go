@@ -179,6 +179,16 @@ func (s *Shares) Reserve(ctx context.Context, p Place, bytes, limit int64) (Plac
 	return p, nil
 }
 
+// Hold calls f while none of the tenant's outcomes are under way on this node.
+func (s *Share) Hold(ctx context.Context, f func() error) error {
+	const all = commandsUnderWay * aloneUpdates
+	if _, err := s.enter(ctx, all, all); err != nil {
+		return err
+	}
+	defer s.leave(all)
+	return f()
+}
+
 // enter waits until cost fits below limit; leave gives it back.
 func (s *Share) enter(ctx context.Context, cost, limit int64) (waited bool, err error) {
 	s.mu.Lock()

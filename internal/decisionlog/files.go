@@ -37,6 +37,7 @@ type files struct {
 	complete []completeFile // oldest first
 	bytes    int64          // of complete files
 	open     int64          // of growing ones
+	bound    int64          // of both together; see Log.StopGrowing
 	opened   string         // when, in the form of the files' names
 	dropping []dropping
 	erasing  []string // files that say what is to be erased
@@ -125,7 +126,7 @@ func tenantOf(path string) string {
 }
 
 func newFiles(options *Options) *files {
-	return &files{options: options, growing: map[stream]*growing{}, opened: nameOf(time.Now()), backlogs: map[string]*backlog{}, working: make(chan struct{}, 1)}
+	return &files{options: options, bound: options.TotalBytes, growing: map[stream]*growing{}, opened: nameOf(time.Now()), backlogs: map[string]*backlog{}, working: make(chan struct{}, 1)}
 }
 
 // write adds a record to its stream's file.
@@ -335,7 +336,7 @@ func nameOf(t time.Time) string { return t.UTC().Format(nameTime) }
 func (f *files) shed() (full string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for f.bytes+f.open > f.options.TotalBytes {
+	for f.bytes+f.open > f.bound {
 		largest := f.largest()
 		i := slices.IndexFunc(f.complete, func(c completeFile) bool { return tenantOf(c.path) == largest })
 		if i < 0 {

@@ -243,6 +243,19 @@ func (l *Log) Close() {
 // DropTenant deletes, later, what was logged for a tenant that was deleted at a time.
 func (l *Log) DropTenant(tenant string, before decision.Time) { l.files.drop(tenant, before) }
 
+// StopGrowing with true holds the log at its present size, or at least bytes, as its disk is nearly full.
+func (l *Log) StopGrowing(stop bool, least int64) {
+	f := l.files
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !stop {
+		f.bound = l.options.TotalBytes
+	} else if size := max(f.bytes+f.open, least); f.bound == l.options.TotalBytes && size < f.bound {
+		f.bound = size
+		f.warn(fmt.Errorf("the disk is nearly full: beyond %d bytes the oldest files are deleted", size))
+	}
+}
+
 // Stats returns the present figures.
 func (l *Log) Stats() Stats {
 	s := l.files.stats()

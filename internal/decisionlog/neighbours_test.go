@@ -129,3 +129,20 @@ func TestASlowErasureCostsNeighboursNothing(t *testing.T) {
 		t.Errorf("%q are left, want b", got)
 	}
 }
+
+func TestTheLogStopsGrowingOnANearlyFullDisk(t *testing.T) {
+	o := testOptions(t)
+	const least = 4000
+	for _, stop := range []bool{true, false} {
+		for _, id := range ids(30) {
+			l := mustOpen(t, o)
+			l.StopGrowing(true, least)
+			l.StopGrowing(stop, least)
+			l.Append("acme", NDJSON, AppendDecision(nil, some(id)))
+			l.Close()
+		}
+		if size := sizeOf(t, o.Dir); size == 0 || (size <= least) != stop {
+			t.Errorf("stop %v: got %d bytes, with a bound of %d", stop, size, least)
+		}
+	}
+}

@@ -16,6 +16,9 @@ type (
 // difference is found, never how often one is found that is none.
 const effectScale = 0.15
 
+// With that scale alone, a rate four times as high is not found while there are few yeses. So rates have a second one.
+const largeScale, largeWeight = 1.2, 0.2
+
 // anytime compares the difference of two rates with 0 by the mixture sequential
 // probability ratio test. With the difference d, its variance V, and N(0, τ²) as the
 // mixture over the true difference,
@@ -38,22 +41,33 @@ func (c Count) anytime(base Count, level float64) Anytime {
 		return Anytime{Lower: -1, Upper: 1, PValue: 1}
 	}
 	pooled := (float64(c.Positives+base.Positives) + 2) / (float64(c.Samples+base.Samples) + 4)
-	a := mixture(rate(c)-rate(base), c.variance()+base.variance(), effectScale*pooled*(1-pooled), level, min(c.Samples, base.Samples))
+	unit, v := pooled*(1-pooled), c.variance()+base.variance()
+	// A small variant without a yes has too little variance of its own, and the large scale would believe it.
+	ifEqual := unit * (c.effect()/float64(c.Samples) + base.effect()/float64(base.Samples))
+	a := mixture(rate(c)-rate(base), level, min(c.Samples, base.Samples),
+		component{1 - largeWeight, v, effectScale * unit}, component{largeWeight, max(v, ifEqual), largeScale * unit})
 	a.Lower, a.Upper = max(a.Lower, -1), min(a.Upper, 1)
 	return a
 }
 
-// mixture is the test of anytime for any difference d with the variance v. The smaller variant has the samples.
-func mixture(d, v, tau, level float64, samples uint64) Anytime {
-	t2 := tau * tau
-	odds := math.Log((v + t2) / v)
-	half := math.Sqrt(v * (v + t2) / t2 * (odds - 2*math.Log(level)))
-	a := Anytime{
-		Lower: d - half, Upper: d + half,
-		PValue: min(1, math.Exp(odds/2-t2*d*d/(2*v*(v+t2)))),
+// component is one normal distribution of a mixture: its weight, the variance v of the difference, and τ.
+type component struct{ weight, v, tau float64 }
+
+// logRatio returns a and b of ln(weight·Λ) = a + b·d².
+func (c component) logRatio() (a, b float64) {
+	t2 := c.tau * c.tau
+	return math.Log(c.weight) - math.Log((c.v+t2)/c.v)/2, t2 / (2 * c.v * (c.v + t2))
+}
+
+// mixture is the test of anytime for any difference d. The smaller variant has the samples.
+// It takes the largest weight·Λ of the components. That is at most their sum, so the level holds.
+func mixture(d, level float64, samples uint64, components ...component) Anytime {
+	p, half := 1.0, math.Inf(1)
+	for _, c := range components {
+		a, b := c.logRatio()
+		p, half = min(p, math.Exp(-a-b*d*d)), min(half, math.Sqrt((-math.Log(level)-a)/b))
 	}
-	a.Conclusive = a.PValue < level && samples >= MinSamples
-	return a
+	return Anytime{Lower: d - half, Upper: d + half, PValue: p, Conclusive: p < level && samples >= MinSamples}
 }
 
 // variance estimates the variance of the rate, from as many independent outcomes as these are worth.

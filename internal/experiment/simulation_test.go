@@ -344,3 +344,36 @@ func TestFewerNoesMakeNoWinner(t *testing.T) {
 		}
 	}
 }
+
+func TestLargeDifferencesWithFewYeses(t *testing.T) {
+	const runs = 1000
+	for _, c := range []struct {
+		rates             [2]float64
+		daily             [2]int
+		days, least, most int
+	}{
+		{[2]float64{0.01, 0.04}, [2]int{480, 53}, 15, 700, runs},
+		{[2]float64{0.01, 0.04}, [2]int{67, 67}, 15, 700, runs},
+		{[2]float64{0.01, 0.01}, [2]int{480, 53}, 90, 0, 50},
+		{[2]float64{0.04, 0.04}, [2]int{980, 20}, 90, 0, 50},
+	} {
+		rng, decided := rand.New(rand.NewPCG(7, 11)), 0
+		for range runs {
+			var counts [2]Count
+			for range c.days {
+				for i := range counts {
+					counts[i].Samples += uint64(c.daily[i])
+					counts[i].Positives += binomial(rng, c.daily[i], c.rates[i])
+				}
+				if counts[1].anytime(counts[0], alpha).Conclusive {
+					decided++
+					break
+				}
+			}
+		}
+		t.Logf("%v: %d of %d decided", c, decided, runs)
+		if decided < c.least || decided > c.most {
+			t.Errorf("want %d to %d", c.least, c.most)
+		}
+	}
+}

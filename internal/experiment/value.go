@@ -89,7 +89,7 @@ func (c Count) valueAgainst(base Count, level float64) *api.VariantValue {
 		return r
 	}
 	variance, scale := c.valueVariance(base)
-	a := mixture(r.Uplift, variance, effectScale*scale, level, min(c.Samples, base.Samples))
+	a := mixture(r.Uplift, level, min(c.Samples, base.Samples), component{1, variance, effectScale * scale})
 	r.Anytime = &a
 	return r
 }

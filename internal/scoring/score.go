@@ -120,8 +120,9 @@ func (m *Model) armBytes(req *Request) int {
 
 // Bounds of the explanations of one request, in the steps of learn.CostView.
 const (
-	manySteps = 1 << 24
-	maxSteps  = 1 << 32
+	manySteps    = 1 << 24
+	maxSteps     = 1 << 32
+	maxPairSteps = 1 << 28 // of pairCost
 )
 
 // explanationCost returns what an explanation takes, if the request asks for one.
@@ -142,7 +143,7 @@ func (m *Model) costly(req *Request, n, most int) bool {
 func (m *Model) rankingCost(req *Request) int64 {
 	view, ok := m.View.(learn.CostView)
 	if !ok {
-		return 0
+		return m.pairCost(req)
 	}
 	values, text := 0, longestText(req.Row)
 	for i := range req.Offers {
@@ -155,11 +156,48 @@ func (m *Model) rankingCost(req *Request) int64 {
 // scoreCost returns the most steps that one score takes, with its explanation.
 func (m *Model) scoreCost(req *Request) int64 {
 	steps, _ := m.explanationCost(req)
+	steps += m.pairCost(req)
 	if view, ok := m.View.(learn.CostView); ok {
 		own := req.Offer.Attributes
 		steps += view.Cost(len(req.Row)+len(own), max(longestText(req.Row), longestText(own)))
 	}
 	return steps
+}
+
+// pairCost returns the most steps that the crossed pairs of an online learner take for a request. Each member
+// of a set is crossed with each of the other.
+func (m *Model) pairCost(req *Request) int64 {
+	view, ok := m.View.(interface {
+		Crosses() (traits, columns, pairs int)
+	})
+	if !ok {
+		return 0
+	}
+	_, _, pairs := view.Crosses()
+	if pairs == 0 {
+		return 0
+	}
+	members, bytes := membersOf(req.Row)
+	of := func(offer decision.Row) int64 {
+		n, more := membersOf(offer)
+		n += members + 2
+		return int64(pairs) * (n*n/4 + bytes + more)
+	}
+	steps := of(req.Offer.Attributes)
+	for i := range req.Offers {
+		steps += of(req.Offers[i].Attributes)
+	}
+	return steps
+}
+
+// membersOf returns how many members a row's sets have, and the bytes of all its texts.
+func membersOf(row decision.Row) (n, bytes int64) {
+	for i := range row {
+		if bytes += int64(len(row[i].Text)); row[i].Kind == decision.Member {
+			n++
+		}
+	}
+	return n, bytes
 }
 
 func longestText(row decision.Row) (n int) {

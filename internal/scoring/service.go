@@ -93,6 +93,9 @@ func (s *Service) Rank(ctx context.Context, req *Request, a *Answer) error {
 	if err := s.find(req, a); err != nil {
 		return err
 	}
+	if a.target.pairCost(req) > maxPairSteps {
+		return decision.Errorf(decision.KindTooLarge, "the crosses of this model take too long for %d offers; send fewer offers, or smaller arrays", len(req.Offers))
+	}
 	if steps, _ := a.target.explanationCost(req); steps*int64(len(req.Offers)) > maxSteps {
 		return decision.Errorf(decision.KindTooLarge, "explanations of this model take too long for %d offers; ask for at most %d, or without explanations", len(req.Offers), maxSteps/steps)
 	}

@@ -73,7 +73,9 @@ func (s *Access) CreateSandbox(ctx context.Context, w core.Write) (Sandbox, core
 	if err != nil {
 		return Sandbox{}, receipt, err
 	}
-	s.pace.add(of.ID, 1)
+	if !receipt.Replayed {
+		s.pace.add(of.ID, 1)
+	}
 	if err := s.WaitApplied(ctx, receipt.Index); err != nil {
 		return Sandbox{}, receipt, err
 	}

@@ -8,10 +8,13 @@ import (
 // A full disk stops all writes, also the deletion of the key that filled it. So shortly before, the
 // outcomes and large changes of the tenant with the largest history are refused alone.
 
+// DiskMargin returns the free bytes below which a disk is nearly full: twice what the log leaves free.
+// On a small disk it is more, as a tenant writes that much between two looks.
+func DiskMargin(size uint64) uint64 { return max(min(size/5, 1<<30), min(size/2, 384<<20)) }
+
 // WatchDisk takes the size of the node's disk and its free bytes.
 func (c *Core) WatchDisk(size, free uint64) {
-	// Twice what the log leaves free. On a small disk that is less than a tenant writes between two looks.
-	short, largest := max(min(size/5, 1<<30), min(size/2, 384<<20)), ""
+	short, largest := DiskMargin(size), ""
 	if free < short {
 		bytes := map[string]uint64{}
 		for _, t := range c.Machine.Directory.Tenants() {

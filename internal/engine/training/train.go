@@ -1,6 +1,7 @@
 package training
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -177,17 +178,18 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if err != nil {
 		return fmt.Errorf("engine: encode the metrics: %w", err)
 	}
-	if err := ctx.Err(); err != nil {
+	install := command.InstallTraining{
+		ID: mr.ID, Revision: rec.Revision, Through: through,
+		State: trained.State, Metrics: metrics, SampleCount: trained.SampleCount,
+	}
+	if err := cmp.Or(s.catchUp(ctx, mr, &spec, &install), ctx.Err()); err != nil {
 		return err
 	}
 	if err := s.Memory.Fits(mr.TenantID, 0); err != nil {
 		return err
 	}
 	// From here on a cancel comes too late: the job says what the log says.
-	m, receipt, err := core.Do[*catalogue.Model](context.WithoutCancel(ctx), s.Core, w.Header(command.KindInstallTraining), command.InstallTraining{
-		ID: mr.ID, Revision: rec.Revision, Through: through,
-		State: trained.State, Metrics: metrics, SampleCount: trained.SampleCount,
-	})
+	m, receipt, err := core.Do[*catalogue.Model](context.WithoutCancel(ctx), s.Core, w.Header(command.KindInstallTraining), install)
 	if err != nil {
 		return err
 	}

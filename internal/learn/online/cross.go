@@ -91,11 +91,15 @@ func levelIn(fields []field, v *decision.Field, live bool) encode.Level {
 
 // eachPair calls f for the levels of a row's values of two fields.
 func eachPair(fields []field, row decision.Row, pair *encode.Pair, live bool, f func(a, b encode.Level)) {
-	from, to := row.Find(pair.Second)
+	seconds := make([]encode.Level, 0, 32) // each is hashed once: it may be long
+	for k, to := row.Find(pair.Second); k < to; k++ {
+		if b := levelIn(fields, &row[k], live); b != 0 {
+			seconds = append(seconds, b)
+		}
+	}
 	for i, j := row.Find(pair.First); i < j; i++ {
-		a := levelIn(fields, &row[i], live)
-		for k := from; k < to && a != 0; k++ {
-			if b := levelIn(fields, &row[k], live); b != 0 {
+		if a := levelIn(fields, &row[i], live); a != 0 {
+			for _, b := range seconds {
 				f(a, b)
 			}
 		}

@@ -131,6 +131,7 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
       <p>That holds for requests to the family. If your application asks a model by its name, it still gets that model.</p>
       {idle && <p><strong>{model.name} is {idle}.</strong> While it is, requests to the family would get an error and no score.</p>}
       <Compare models={[...(before ? [{ id: before.modelId, name: before.name }] : []), model]} />
+      <p class="quiet">Impressions do not count here, so a model that gets fewer noes can look better and sell less. Only a test compares models.</p>
       {family.data && last && <Tested test={last} />}
       {breaches && <ul>{breaches.map((b) => <li>{signal(b.signal)}: {b.value.toFixed(2)}, the limit is {b.threshold.toFixed(2)}</li>)}</ul>}
     </Dialog>
@@ -160,7 +161,7 @@ function Compare({ models }: { models: { id: string; name: string }[] }) {
   const span = new Set(ages).size > 1 ? Math.max(Math.min(...ages), 0) + 1 : 14;
   return (
     <table>
-      <thead><tr><th scope="col">Last {plural(span, "day")}</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Accepted</th><th scope="col" class="n">AUC</th></tr></thead>
+      <thead><tr><th scope="col">Last {plural(span, "day")}</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Yes among answers</th><th scope="col" class="n">AUC</th></tr></thead>
       <tbody>{models.map((m) => <Compared key={m.id} {...m} span={span} />)}</tbody>
     </table>
   );

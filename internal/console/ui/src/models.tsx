@@ -27,7 +27,7 @@ export function Models() {
   const { rows, filter, more } = useRows(models, (m) => `${m.name} ${m.modelKey} ${m.family} ${m.modelType} ${m.registryStatus}`, "a model");
   return (
     <div>
-      {monitoring.data && <Answer sub={models.length > 0 && `${plural(families, "family", "families")}, ${champions} with a champion. Figures are of the last 14 days.${models.some((m) => m.auc != null) ? " AUC says how often a yes had a higher score than a no: 0.50 is chance, 1 is always." : ""}`}>
+      {monitoring.data && <Answer sub={models.length > 0 && `${plural(families, "family", "families")}, ${champions} with a champion. Figures are of the last 14 days. Impressions do not count here: compare models with a test.${models.some((m) => m.auc != null) ? " AUC says how often a yes had a higher score than a no: 0.50 is chance, 1 is always." : ""}`}>
         {!models.length ? "There are no models yet" : troubled ? `${troubled} of ${plural(models.length, "model")} ${troubled === 1 ? "needs" : "need"} attention` : models.length === 1 ? "No alert is due for the only model" : `No alert is due for the ${num(models.length)} models`}
       </Answer>}
       <Panel of={monitoring} rows={8}>
@@ -35,7 +35,7 @@ export function Models() {
         {models.length > 0 && <Scroll label="Models">
           <table>
             <thead><tr>
-              <th scope="col" class="wide">Family</th><th scope="col">Model</th><th scope="col">Role</th><th scope="col">Needs</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Accepted</th>
+              <th scope="col" class="wide">Family</th><th scope="col">Model</th><th scope="col">Role</th><th scope="col">Needs</th><th scope="col" class="n">Answers</th><th scope="col" class="n">Yes among answers</th>
               <th scope="col" class="n wide">AUC</th><th scope="col" class="wide">Inputs</th><th scope="col" class="wide">Type</th>
             </tr></thead>
             <tbody>{rows.map((m, i) => {

@@ -178,6 +178,7 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
       text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.` + earned([won]) +
         (also.length ? ` ${are(also)} better than the champion too (${also.map(figures).join("; ")}); the test does not say which of them is best.` : "") + others(mixed) +
+        challengers.filter((v: any) => !v.anytime.conclusive && v.rate > won.rate).map((v: any) => ` ${name(v)} has more, ${pct(v.rate)}, but is not decided.`).join("") +
         (doubted.length ? ` Late answers could change the result of ${list(doubted.map(name))}.` : "") +
         (turned.length ? ` Some days put the result of ${list(turned.map(name))} in doubt.` : "") + yesesOnly,
     };
@@ -268,6 +269,8 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
     return { answer: `Not decided yet: day ${passed} of ${e.promoteAfterDays}`, text: `${early ? "Each variant needs 100 answers before it can be compared." : "Chance still explains the difference."} Let it run; the verdict says when you may stop.${whatCounts}`, decided: false };
   }
   if (early) return { answer: "Too few answers, though its time is up", text: "Each variant needs 100 answers before it can be compared. Check that answers arrive." + whatCounts, decided: false };
+  const ahead = challengers.filter((v: any) => v.significant && v.uplift > 0);
+  if (ahead.length) return { answer: "Not decided, though its time is up", text: `${are(ahead)} ahead, but not yet clearly enough for a test that is looked at every day. Let it run on.`, decided: false };
   return { answer: "No difference shown, though its time is up", text: `After ${plural(days(r.countedSince ?? e.startedAt), "day")} chance still explains the difference. Keep the champion, or let it run on.`, decided: false };
 }
 

@@ -104,10 +104,10 @@ groups:
           runbook: docs/runbook.md#praetorreplicasdiffer
 
       - alert: PraetorDiskFull
-        expr: praetor_disk_full == 1
+        expr: praetor_disk_full == 1 or praetor_disk_refuses_tenant == 1
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full: it takes no writes"
+          summary: "The disk of {{ $labels.instance }} is full: it takes no writes, or none of its largest tenant"
           runbook: docs/runbook.md#praetordiskfull
 
       - alert: PraetorDiskFillsUp

@@ -69,6 +69,7 @@ var symptoms = []symptom{
 	{"praetor_replica_no_majority", above(0), noMajority},
 	{"praetor_history_damaged", above(0), Ailment{"praetorhistorydamaged", "a file of the node's history is damaged, or its storage failed: it takes no snapshots or backups", "the node's log says which; read the runbook before you restart the node, as it may not start again"}},
 	{"praetor_disk_full", above(0), Ailment{"praetordiskfull", "the disk is full: no writes", "make room; the node goes on by itself"}},
+	{"praetor_disk_refuses_tenant", above(0), Ailment{"praetordiskfull", "the disk is nearly full: the largest tenant's outcomes are refused", "make room, or grow the volume; the node's log names the tenant"}},
 	{"praetor_disk_inodes_short", above(0), Ailment{"praetordiskfull", "the disk has almost no inodes left", "see df -i, and delete files of other programs: snapshots and backups need new files"}},
 	{"praetor_disk_free_bytes", func(v float64, m client.NodeMetrics) bool { return v < 0.15*m["praetor_disk_bytes"] }, diskShort},
 	{"praetor_backup_failing", above(0), Ailment{"praetorbackupfails", "the last backup failed", "the node's log says why; it is tried again every minute"}},

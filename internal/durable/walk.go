@@ -1,24 +1,61 @@
 package durable
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 )
 
 // LostAndFound is in the root of many disks, and only root may read it.
 const LostAndFound = "lost+found"
 
-// Walk is filepath.WalkDir for a path that an operator has named. It follows a root that is a link to
-// a directory, and leaves out LostAndFound.
+const separator = string(filepath.Separator)
+
+// Walk is filepath.WalkDir for a path that an operator has named, who may have moved parts of it to other
+// disks. It follows links, unless they lead to what it walks anyway. It leaves out LostAndFound.
 func Walk(root string, visit fs.WalkDirFunc) error {
-	if info, err := os.Stat(root); err == nil && info.IsDir() {
-		root += string(filepath.Separator)
+	return (&walker{visit: visit}).walk(root)
+}
+
+type walker struct {
+	visit fs.WalkDirFunc
+	roots []string // without links, each with a separator at its end
+}
+
+func (w *walker) walk(root string) error {
+	info, err := os.Stat(root)
+	if err != nil {
+		return w.visit(root, nil, err)
 	}
-	return filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.IsDir() && d.Name() == LostAndFound {
+	if w.overlaps(root) {
+		return nil
+	}
+	if !info.IsDir() {
+		return w.visit(root, fs.FileInfoToDirEntry(info), nil)
+	}
+	return filepath.WalkDir(root+separator, func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+		case d.Type() == fs.ModeSymlink:
+			return w.walk(path)
+		case d.IsDir() && d.Name() == LostAndFound:
 			return filepath.SkipDir
 		}
-		return visit(path, d, err)
+		return w.visit(path, d, err)
 	})
+}
+
+// overlaps reports whether a path is in an earlier root, or has one in it. If not, it becomes a root.
+func (w *walker) overlaps(path string) bool {
+	abs, _ := filepath.Abs(path)
+	resolved, _ := filepath.EvalSymlinks(abs) // what has just gone is reported by the walk
+	own := strings.TrimSuffix(cmp.Or(resolved, path), separator) + separator
+	if slices.ContainsFunc(w.roots, func(r string) bool { return strings.HasPrefix(own, r) || strings.HasPrefix(r, own) }) {
+		return true
+	}
+	w.roots = append(w.roots, own)
+	return false
 }

@@ -41,8 +41,8 @@ func TestCrossedSetsWaitForTheirLevel(t *testing.T) {
 		n.applyAtLevel(level)
 		for _, id := range []string{m.ID, online.ID} {
 			n.train(id)
-			if state := n.state(id); strings.Contains(state, `"crossHash"`) != (level == command.LevelCrossHash) {
-				t.Errorf("level %d: got the state %s, want crossHash only from level %d", level, state, command.LevelCrossHash)
+			if state := n.state(id); strings.Contains(state, `"productHash"`) != (level == command.LevelCrossHash) {
+				t.Errorf("level %d: got the state %s, want productHash only from level %d", level, state, command.LevelCrossHash)
 			}
 		}
 	}
@@ -85,8 +85,12 @@ func TestAStateWithCrossedSetsNeedsItsLevel(t *testing.T) {
 		if err := write(n, old.ID); err != nil || n.Node.Level() != command.LevelSets {
 			t.Errorf("%s: got %v and level %d, want level %d", name, err, n.Node.Level(), command.LevelSets)
 		}
-		if n.model("hash", decision.OnlineLearner, "modelState", `{"crossHash":"product"}`); n.Node.Level() != command.LevelCrossHash {
-			t.Errorf("a state with crossHash: got level %d, want %d", n.Node.Level(), command.LevelCrossHash)
+		kind, state := decision.OnlineLearner, `{"crosses":{"productHash":{}}}`
+		if name == "update" {
+			kind, state = decision.LogisticRegression, `{"crosses":{"weights":{"productHash":0}}}`
+		}
+		if n.model("hash", kind, "modelState", state); n.Node.Level() != command.LevelCrossHash {
+			t.Errorf("a state with productHash: got level %d, want %d", n.Node.Level(), command.LevelCrossHash)
 		}
 		n.stop()
 	}

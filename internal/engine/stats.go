@@ -29,48 +29,49 @@ type Stats struct {
 	Node    cluster.Status
 	Scoring scoring.Stats
 
-	Serving          bool    `metric:"ready" help:"1 when the node should be sent scores, as GET /readyz says; a lost leader changes nothing."`
-	TakesWrites      bool    `metric:"takes_writes" help:"1 when the node should be sent writes, as GET /readyz?for=writes says."`
-	Leader           bool    `metric:"leader" help:"1 when the node leads the cluster."`
-	ApplyLag         uint64  `metric:"apply_lag_entries" help:"Log entries that are committed, as far as this node knows, and not yet visible to reads here."`
-	DropWaits        bool    `metric:"retention_waits" help:"1 while lower limits on what is stored wait, since they would drop more than --max-drop at once."`
-	MemoryFull       bool    `metric:"memory_full" help:"1 while memory runs short: the node takes no writes that need memory."`
-	MaxMemory        uint64  `metric:"memory_limit_bytes" help:"What the node's memory is measured against, in bytes; 0: nothing."`
-	QuotaRefusals    uint64  `metric:"tenant_memory_refusals_total" help:"Writes that this node refused because their tenant had reached its quota of memory."`
-	LargestTenant    int64   `metric:"tenant_memory_largest_bytes" help:"Estimated memory of the largest tenant with its sandboxes, in bytes; GET /api/v1/tenants has that of each."`
-	Tenants          int     `metric:"tenants" help:"Tenants. The same on every node."`
-	TenantsMoving    int     `metric:"tenants_moving" help:"Tenants that are moving to another cluster, or from one. The same on every node."`
-	Models           int     `metric:"models" help:"Models. The same on every node."`
-	Champions        int     `metric:"champions" help:"Families with a champion. The same on every node."`
-	FaultedModels    int     `metric:"models_faulted" help:"Models out of service. The same on every node."`
-	Faults           uint64  `metric:"model_faults_total" help:"Models that went out of service since the start."`
-	Interactions     int64   `metric:"interactions" help:"Interactions stored. The same on every node."`
-	DroppedRows      int64   `metric:"interactions_dropped_total" help:"Interactions dropped by the bounds on history, or with their tenant. The same on every node."`
-	Customers        int64   `metric:"customers" help:"Customers with summaries. The same on every node."`
-	CustomersOnDisk  int64   `metric:"customers_on_disk" help:"Those of them whose summaries are on disk and not in memory."`
-	CustomerReads    uint64  `metric:"customer_reads_total" help:"Scores and other reads that found their customer on disk."`
-	Summaries        int64   `metric:"summaries" help:"Customer × offer summaries: what a customer did with an offer. The same on every node."`
-	EvictedSummaries int64   `metric:"summaries_evicted_total" help:"Summaries given up for the bounds on them. The same on every node."`
-	Answers          int64   `metric:"idempotency_answers" help:"Answers stored for idempotency keys. The same on every node."`
-	AnswerBytes      int64   `metric:"idempotency_answer_bytes" help:"Memory of the answers stored for idempotency keys, in bytes. The same on every node."`
-	EvictedAnswers   uint64  `metric:"idempotency_answers_evicted_total" help:"Answers given up before their 24 hours."`
-	Erasures         int     `metric:"history_erasures" help:"Erased customers, undone imports and deleted tenants that may still be in the files of this node's history."`
-	HistoryBytes     uint64  `metric:"history_disk_bytes" help:"Size of the history on disk, in bytes."`
-	HistoryDamaged   bool    `metric:"history_damaged" help:"1 when a file of this node's history is damaged, or its storage failed: the node takes no snapshots or backups."`
-	AuditEntries     uint64  `metric:"audit_entries" help:"Entries stored of all audit logs. The same on every node."`
-	AuditDropped     uint64  `metric:"audit_entries_dropped_total" help:"Entries dropped by the bounds on audit logs, of the tenants there are. The same on every node."`
-	JobsRunning      int     `metric:"jobs_running" help:"Trainings queued or under way on this node."`
-	TrainingsFailed  uint64  `metric:"automatic_trainings_failed_total" help:"Scheduled and automatic trainings on this node that failed or could not start, except for too little data."`
-	TrainingsSkipped uint64  `metric:"automatic_trainings_skipped_total" help:"Scheduled and automatic trainings on this node that had too little data."`
-	ReplicaChecks    uint64  `metric:"replica_checks_total" help:"Digests of other nodes that were the same as this node's."`
-	Diverged         bool    `metric:"replica_diverged" help:"1 when this node's state differs from that of most nodes: it is out of service."`
-	NoMajority       bool    `metric:"replica_no_majority" help:"1 when the nodes' states differ, and no state is that of most nodes. All stay in service."`
-	Alerts           int     `metric:"alerts" help:"Open alerts of all tenants' models, without those of severity info and snoozed ones. The same on every node."`
-	OutcomesJoined   uint64  `metric:"monitor_outcomes_joined_total" help:"Outcomes joined to scores that this node served."`
-	MonitorSample    float64 `metric:"monitor_sample_share" help:"Share of the customers whose served scores wait for outcomes here; 0: none, monitoring of scores is off."`
-	MonitorLost      uint64  `metric:"monitor_lost_total" help:"Bundles of figures of served scores dropped because there was no quorum."`
-	EndpointCalls    uint64  `metric:"endpoint_queries_total" help:"Scores asked of the endpoints of external models."`
-	DegradedScores   uint64  `metric:"endpoint_degraded_total" help:"Scores of external models answered with a fallback."`
+	Serving           bool    `metric:"ready" help:"1 when the node should be sent scores, as GET /readyz says; a lost leader changes nothing."`
+	TakesWrites       bool    `metric:"takes_writes" help:"1 when the node should be sent writes, as GET /readyz?for=writes says."`
+	Leader            bool    `metric:"leader" help:"1 when the node leads the cluster."`
+	ApplyLag          uint64  `metric:"apply_lag_entries" help:"Log entries that are committed, as far as this node knows, and not yet visible to reads here."`
+	DropWaits         bool    `metric:"retention_waits" help:"1 while lower limits on what is stored wait, since they would drop more than --max-drop at once."`
+	DiskRefusesTenant bool    `metric:"disk_refuses_tenant" help:"1 while the disk is nearly full, and the tenant that has most on it is refused."`
+	MemoryFull        bool    `metric:"memory_full" help:"1 while memory runs short: the node takes no writes that need memory."`
+	MaxMemory         uint64  `metric:"memory_limit_bytes" help:"What the node's memory is measured against, in bytes; 0: nothing."`
+	QuotaRefusals     uint64  `metric:"tenant_memory_refusals_total" help:"Writes that this node refused because their tenant had reached its quota of memory."`
+	LargestTenant     int64   `metric:"tenant_memory_largest_bytes" help:"Estimated memory of the largest tenant with its sandboxes, in bytes; GET /api/v1/tenants has that of each."`
+	Tenants           int     `metric:"tenants" help:"Tenants. The same on every node."`
+	TenantsMoving     int     `metric:"tenants_moving" help:"Tenants that are moving to another cluster, or from one. The same on every node."`
+	Models            int     `metric:"models" help:"Models. The same on every node."`
+	Champions         int     `metric:"champions" help:"Families with a champion. The same on every node."`
+	FaultedModels     int     `metric:"models_faulted" help:"Models out of service. The same on every node."`
+	Faults            uint64  `metric:"model_faults_total" help:"Models that went out of service since the start."`
+	Interactions      int64   `metric:"interactions" help:"Interactions stored. The same on every node."`
+	DroppedRows       int64   `metric:"interactions_dropped_total" help:"Interactions dropped by the bounds on history, or with their tenant. The same on every node."`
+	Customers         int64   `metric:"customers" help:"Customers with summaries. The same on every node."`
+	CustomersOnDisk   int64   `metric:"customers_on_disk" help:"Those of them whose summaries are on disk and not in memory."`
+	CustomerReads     uint64  `metric:"customer_reads_total" help:"Scores and other reads that found their customer on disk."`
+	Summaries         int64   `metric:"summaries" help:"Customer × offer summaries: what a customer did with an offer. The same on every node."`
+	EvictedSummaries  int64   `metric:"summaries_evicted_total" help:"Summaries given up for the bounds on them. The same on every node."`
+	Answers           int64   `metric:"idempotency_answers" help:"Answers stored for idempotency keys. The same on every node."`
+	AnswerBytes       int64   `metric:"idempotency_answer_bytes" help:"Memory of the answers stored for idempotency keys, in bytes. The same on every node."`
+	EvictedAnswers    uint64  `metric:"idempotency_answers_evicted_total" help:"Answers given up before their 24 hours."`
+	Erasures          int     `metric:"history_erasures" help:"Erased customers, undone imports and deleted tenants that may still be in the files of this node's history."`
+	HistoryBytes      uint64  `metric:"history_disk_bytes" help:"Size of the history on disk, in bytes."`
+	HistoryDamaged    bool    `metric:"history_damaged" help:"1 when a file of this node's history is damaged, or its storage failed: the node takes no snapshots or backups."`
+	AuditEntries      uint64  `metric:"audit_entries" help:"Entries stored of all audit logs. The same on every node."`
+	AuditDropped      uint64  `metric:"audit_entries_dropped_total" help:"Entries dropped by the bounds on audit logs, of the tenants there are. The same on every node."`
+	JobsRunning       int     `metric:"jobs_running" help:"Trainings queued or under way on this node."`
+	TrainingsFailed   uint64  `metric:"automatic_trainings_failed_total" help:"Scheduled and automatic trainings on this node that failed or could not start, except for too little data."`
+	TrainingsSkipped  uint64  `metric:"automatic_trainings_skipped_total" help:"Scheduled and automatic trainings on this node that had too little data."`
+	ReplicaChecks     uint64  `metric:"replica_checks_total" help:"Digests of other nodes that were the same as this node's."`
+	Diverged          bool    `metric:"replica_diverged" help:"1 when this node's state differs from that of most nodes: it is out of service."`
+	NoMajority        bool    `metric:"replica_no_majority" help:"1 when the nodes' states differ, and no state is that of most nodes. All stay in service."`
+	Alerts            int     `metric:"alerts" help:"Open alerts of all tenants' models, without those of severity info and snoozed ones. The same on every node."`
+	OutcomesJoined    uint64  `metric:"monitor_outcomes_joined_total" help:"Outcomes joined to scores that this node served."`
+	MonitorSample     float64 `metric:"monitor_sample_share" help:"Share of the customers whose served scores wait for outcomes here; 0: none, monitoring of scores is off."`
+	MonitorLost       uint64  `metric:"monitor_lost_total" help:"Bundles of figures of served scores dropped because there was no quorum."`
+	EndpointCalls     uint64  `metric:"endpoint_queries_total" help:"Scores asked of the endpoints of external models."`
+	DegradedScores    uint64  `metric:"endpoint_degraded_total" help:"Scores of external models answered with a fallback."`
 
 	Pending         pending.Stats // decisions that wait on this node for their outcomes
 	SilentDecisions uint64        `metric:"decisions_silent_total" help:"Decisions of this node that nobody answered, recorded as no_response."`
@@ -119,7 +120,8 @@ func (e *Engine) Stats() Stats {
 	s := Stats{
 		Node: node, Scoring: e.scoring.Stats(), TakesWrites: e.TakesWrites() == nil,
 		ApplyLag: node.CommitIndex - min(node.CommitIndex, node.AppliedIndex), Serving: e.Serving() == nil, Leader: e.Node.IsLeader(),
-		MemoryFull: e.Memory.Full.Load(), DropWaits: e.dropWaits.Load() || e.Lakes.DropWaits(), MaxMemory: e.Memory.Limit, Faults: e.local.faults.n.Load(),
+		DiskRefusesTenant: e.DiskRefusesTenant(),
+		MemoryFull:        e.Memory.Full.Load(), DropWaits: e.dropWaits.Load() || e.Lakes.DropWaits(), MaxMemory: e.Memory.Limit, Faults: e.local.faults.n.Load(),
 		Interactions: h.Rows, DroppedRows: h.DroppedRows, Customers: h.Customers, CustomersOnDisk: h.OnDisk, CustomerReads: h.DiskReads, Summaries: h.Summaries,
 		EvictedSummaries: h.EvictedSummaries, HistoryBytes: h.DiskBytes, HistoryDamaged: h.Damaged, Erasures: h.Erasures, Lake: e.Lakes.Stats(),
 	}

@@ -26,3 +26,14 @@ func TestALinkToADirectoryWithOtherFiles(t *testing.T) {
 		t.Errorf("the file of another program: %v", err)
 	}
 }
+
+func TestAFolderThatWasMovedToAnotherDisk(t *testing.T) {
+	d := directory{root: t.TempDir(), existed: new(atomic.Bool)}
+	if err := errors.Join(os.Symlink(t.TempDir(), d.path("day")), os.Symlink(d.root, d.path("day/loop")),
+		d.Put(t.Context(), "day/a", strings.NewReader("x"), 1, false)); err != nil {
+		t.Fatal(err)
+	}
+	if all, err := d.List(t.Context(), ""); err != nil || len(all) != 1 || all[0].Name != "day/a" {
+		t.Errorf("got %v, %v; want the object day/a", all, err)
+	}
+}

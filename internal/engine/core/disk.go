@@ -33,6 +33,9 @@ func (c *Core) WatchDisk(size, free uint64) {
 	}
 }
 
+// DiskRefusesTenant reports whether CheckDisk refuses anybody.
+func (c *Core) DiskRefusesTenant() bool { return c.largest.Load() != nil }
+
 // CheckDisk refuses a tenant that must leave the rest of the disk to the others.
 func (c *Core) CheckDisk(tenant string) error {
 	if largest := c.largest.Load(); largest == nil || *largest != c.Owner(tenant) {

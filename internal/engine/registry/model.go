@@ -128,13 +128,16 @@ func configuring(w *core.Write, kind command.Kind, f *catalogue.ModelFields) *co
 func levelOf(state json.RawMessage) uint8 {
 	type offer struct{ FirstTerms *struct{} }
 	var s struct {
-		Crosses   struct{ Sets json.RawMessage } // of a logistic regression
-		Offers    []offer                        // of a contextual bandit
-		CrossHash string                         // of both linear models
+		Crosses struct {
+			Sets        json.RawMessage                       // of a logistic regression
+			Weights     struct{ ProductHash json.RawMessage } // the same
+			ProductHash json.RawMessage                       // of an online learner
+		}
+		Offers []offer // of a contextual bandit
 	}
 	_ = json.Unmarshal(state, &s) // what is no object has none
 	switch {
-	case s.CrossHash != "":
+	case s.Crosses.ProductHash != nil, s.Crosses.Weights.ProductHash != nil:
 		return command.LevelCrossHash
 	case slices.ContainsFunc(s.Offers, func(o offer) bool { return o.FirstTerms != nil }):
 		return command.LevelTerms

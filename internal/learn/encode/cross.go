@@ -112,13 +112,9 @@ const (
 	// byte have evenly spaced levels. So "offer1" with "region2" may share the weight of "offer2" with "region1".
 	SumHash CrossHash = ""
 	// ProductHash has only the collisions of chance.
-	ProductHash CrossHash = "product"
+	// In JSON it is a key among those of the buckets, so that older builds refuse the state.
+	ProductHash CrossHash = "productHash"
 )
-
-// ReadCrossHash reads the key "crossHash" of a state.
-func (o Object) ReadCrossHash() CrossHash {
-	return CrossHash(o.Choice("crossHash", string(SumHash), string(ProductHash)))
-}
 
 // Bucket returns the bucket of a pair of levels in either order.
 func (h CrossHash) Bucket(a, b Level) uint32 {

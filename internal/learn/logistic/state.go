@@ -24,9 +24,8 @@ type stateJSON struct {
 	Ranges map[string]rangeJSON `json:"ranges,omitempty"`
 	// Averages has what a field adds to the log-odds of the average row: explanations
 	// start there.
-	Averages  map[string]float64 `json:"averages,omitempty"`
-	Crosses   *crossesJSON       `json:"crosses,omitempty"`
-	CrossHash encode.CrossHash   `json:"crossHash,omitempty"`
+	Averages map[string]float64 `json:"averages,omitempty"`
+	Crosses  *crossesJSON       `json:"crosses,omitempty"`
 }
 
 type rangeJSON struct {
@@ -72,7 +71,6 @@ func readState(raw json.RawMessage, p *decision.Problems) *table {
 	}
 	if o.Has("crosses") {
 		b.readCrosses(o.Object("crosses"))
-		b.hash = o.ReadCrossHash()
 	}
 	return b.table()
 }
@@ -95,6 +93,8 @@ func (b *builder) readCrosses(o encode.Object) {
 	for key, w := range o.Numbers("weights") {
 		if bucket, err := strconv.Atoi(key); err == nil && bucket >= 0 && bucket < encode.CrossBuckets {
 			b.crosses[bucket] = w
+		} else if key == string(encode.ProductHash) {
+			b.hash = encode.ProductHash
 		} else {
 			o.Fail("weights."+key, "is no bucket, want 0 to %d", encode.CrossBuckets-1)
 		}
@@ -108,7 +108,7 @@ func (b *builder) readCrosses(o encode.Object) {
 func (t *table) json() (json.RawMessage, error) {
 	s := stateJSON{
 		Bias: t.bias, Weights: make(map[string]float64), Means: make(map[string]float64),
-		Ranges: make(map[string]rangeJSON), Averages: make(map[string]float64), Crosses: t.crossesJSON(), CrossHash: t.hash,
+		Ranges: make(map[string]rangeJSON), Averages: make(map[string]float64), Crosses: t.crossesJSON(),
 	}
 	for i := range t.fields {
 		f := &t.fields[i]
@@ -140,6 +140,9 @@ func (t *table) crossesJSON() *crossesJSON {
 		return nil
 	}
 	c := &crossesJSON{Offer: t.crossed.Offer, Sets: t.crossedSets(), Weights: make(map[string]float64), Deviations: make(map[string]float64)}
+	if t.hash == encode.ProductHash {
+		c.Weights[string(t.hash)] = 0
+	}
 	for _, p := range t.crossed.Pairs {
 		c.Pairs = append(c.Pairs, [2]string{p.First, p.Second})
 	}

@@ -19,7 +19,6 @@ type stateJSON struct {
 	Normalizer map[string]momentsJSON `json:"normalizer,omitzero"`
 	Averages   map[string]usualJSON   `json:"averages,omitempty"`
 	Crosses    map[string]crossJSON   `json:"crosses,omitempty"`
-	CrossHash  encode.CrossHash       `json:"crossHash,omitempty"`
 	Optimizer  *optimizerJSON         `json:"optimizer,omitempty"`
 	Validation progressiveJSON        `json:"progressive"`
 }
@@ -96,7 +95,10 @@ func (l *learner) StateJSON() (json.RawMessage, error) {
 			s.Averages[l.fields[i].name] = usualJSON{u.mean, u.rows, u.since}
 		}
 	}
-	s.Crosses, s.CrossHash = l.crosses.json(), l.hash
+	s.Crosses = l.crosses.json()
+	if l.hash == encode.ProductHash {
+		s.Crosses[string(l.hash)] = crossJSON{}
+	}
 	if l.cfg.optimizer != sgd {
 		s.Optimizer = &optimizerJSON{Type: optimizerNames[l.cfg.optimizer], Features: make(map[string]sumsJSON)}
 	}
@@ -135,10 +137,10 @@ func (s *scaled) json() momentsJSON {
 }
 
 func (c *crosses) json() map[string]crossJSON {
-	if c == nil {
-		return nil
-	}
 	out := make(map[string]crossJSON)
+	if c == nil {
+		return out
+	}
 	for i := range c.learned {
 		if s := &c.learned[i]; *s != (sums{}) {
 			out[strconv.Itoa(i)] = crossJSON{s.weight, sumsJSON{s.n, s.z}}
@@ -158,7 +160,6 @@ func (l *learner) readState(o encode.Object) {
 	im.readOptimizer(o.Object("optimizer"))
 	im.readAverages(o.Object("averages"))
 	l.readCrosses(o.Object("crosses"))
-	l.hash = o.ReadCrossHash()
 	p := o.Object("progressive")
 	l.progressive = progressive{
 		count:  uint64(p.Int("count", 0, 0, 1<<53-1)),
@@ -241,6 +242,10 @@ func (im *importer) readAverages(o encode.Object) {
 
 func (l *learner) readCrosses(o encode.Object) {
 	for _, key := range o.Keys() {
+		if key == string(encode.ProductHash) {
+			l.hash = encode.ProductHash
+			continue
+		}
 		if l.crosses == nil {
 			l.crosses = new(crosses)
 		}

@@ -4969,7 +4969,7 @@ components:
         organization_id: {type: string, minLength: 1, description: the tenant}
     V2Time: {type: string, pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$', description: RFC 3339 in UTC}
     V2TimeOrNull: {type: [string, "null"], pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$'}
-    V2Level: {type: [string, boolean], description: a level of a factor}
+    V2Level: {description: "a level of a factor: a string or a boolean"} # with both types, a generated Java client reads true as "true"
     V2Variant:
       type: object
       description: a level of each design factor
@@ -6242,18 +6242,21 @@ components:
         channelId: {type: [string, "null"], maxLength: 255, description: "not an input of a contextual_bandit: send it as an attribute or in the context too"}
         customerId: {type: [string, "null"], maxLength: 255}
         decisionId: {type: [string, "null"], maxLength: 255, description: "the client's own name of the decision, for its outcomes to name; in the answer again"}
-    RuleExplanation:
+    Explanation: # one object: a generated Java client cannot choose among three
       type: object
-      required: [rule, matched, points, contribution]
-      properties: {rule: {type: string, description: "a rule or bin of a scorecard"}, matched: {type: boolean}, points: {type: number, format: double}, contribution: {type: number, format: double, description: the points again}}
-    FieldExplanation:
-      type: object
-      required: [field, contribution]
-      properties: {field: {type: string}, contribution: {type: number, format: double, description: to the log-odds}}
-    ArmExplanation:
-      type: object
-      required: [offerId, score, mean, lower, upper, propensity]
-      properties: {offerId: {type: string}, score: {type: number, format: double, description: the draw}, mean: {type: number, format: double}, lower: {type: number, format: double}, upper: {type: number, format: double}, propensity: {type: number, format: double}}
+      description: "of a scorecard: rule, matched, points and contribution. Of a bandit's arm: offerId, score, mean, lower, upper and propensity. Otherwise field and contribution"
+      properties:
+        field: {type: string}
+        contribution: {type: number, format: double, description: "to the log-odds; of a rule, the points again"}
+        rule: {type: string, description: a rule or bin of a scorecard}
+        matched: {type: boolean}
+        points: {type: number, format: double}
+        offerId: {type: string}
+        score: {type: number, format: double, description: the draw}
+        mean: {type: number, format: double}
+        lower: {type: number, format: double}
+        upper: {type: number, format: double}
+        propensity: {type: number, format: double}
     Score:
       type: object
       required: [score]
@@ -6274,11 +6277,7 @@ components:
         unknown: &unknown {type: array, items: {type: string}, description: "with explanations: the inputs with a value that the model does not know. A text where it reads numbers counts as missing. A category that it has not learned adds nothing, but `bayesian` gives it the Laplace mass: where successes are rare, that score is far too high, unless `config.smoothing` is `prior`"}
         explanations: &explanations
           type: array
-          items:
-            oneOf:
-              - {$ref: "#/components/schemas/RuleExplanation"}
-              - {$ref: "#/components/schemas/FieldExplanation"}
-              - {$ref: "#/components/schemas/ArmExplanation"}
+          items: {$ref: "#/components/schemas/Explanation"}
     FamilyScore:
       type: object
       required: [modelId, score]

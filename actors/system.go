@@ -126,7 +126,7 @@ func (m *Model) Published() *Published { return m.published.Load() }
 // Crosses returns how many attributes of offers, columns and pairs of fields the model crosses.
 func (m *Model) Crosses() (traits, columns, pairs int) {
 	if p := m.Published(); p != nil {
-		if v, ok := p.View.(interface{ Crosses() (int, int, int) }); ok {
+		if v, ok := p.View.(learn.CrossView); ok {
 			return v.Crosses()
 		}
 	}

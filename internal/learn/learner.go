@@ -56,6 +56,12 @@ type CostView interface {
 	Cost(values, text int) int64
 }
 
+// CrossView is a view whose cost depends on what it crosses.
+type CrossView interface {
+	// Crosses returns its attributes of offers, its columns, and its crossed pairs of fields.
+	Crosses() (traits, columns, pairs int)
+}
+
 // ExplanationCostView is a view whose explanations can take far more than its scores.
 type ExplanationCostView interface {
 	// ExplanationCost estimates the steps of one explanation, as CostView does, and its scratch memory.

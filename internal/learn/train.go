@@ -189,7 +189,7 @@ func (p *Passes[M]) measure(m M, from int, evaluation string) Metrics {
 }
 
 // WasOpen reports whether an outcome's decision was open when a training ended. The training took
-// such a decision with its silence, or left it out with its success. What comes later is mostly
+// that decision with its silence, or left it out with its success. What comes later is mostly
 // silence, and would make the model expect too little. anyWindow allows for decisions with a longer
 // window than the model's own.
 func (s *Spec) WasOpen(o *decision.Outcome, trainedAt int64, anyWindow bool) bool {

@@ -167,9 +167,7 @@ func (m *Model) scoreCost(req *Request) int64 {
 // pairCost returns the most steps that the crossed pairs of an online learner take for a request. Each member
 // of a set is crossed with each of the other.
 func (m *Model) pairCost(req *Request) int64 {
-	view, ok := m.View.(interface {
-		Crosses() (traits, columns, pairs int)
-	})
+	view, ok := m.View.(learn.CrossView)
 	if !ok {
 		return 0
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // A change is a command with an audit entry. The log waits while the entry is made, which takes long
-// for a large model even if little changes. So tenants take turns with all their changes.
+// for a large model even if little changes. So tenants take turns with their changes, except those of webhooks.
 
 var changes = sync.OnceValue(machine.Audited)
 

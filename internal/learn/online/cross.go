@@ -3,6 +3,7 @@ package online
 import (
 	"math"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -89,14 +90,19 @@ func levelIn(fields []field, v *decision.Field, live bool) encode.Level {
 	return f.level.Bin(x)
 }
 
+var levelBuffers = sync.Pool{New: func() any { return new([]encode.Level) }}
+
 // eachPair calls f for the levels of a row's values of two fields.
 func eachPair(fields []field, row decision.Row, pair *encode.Pair, live bool, f func(a, b encode.Level)) {
-	seconds := make([]encode.Level, 0, 32) // each is hashed once: it may be long
+	buffer := levelBuffers.Get().(*[]encode.Level)
+	defer levelBuffers.Put(buffer)
+	seconds := (*buffer)[:0] // each is hashed once: it may be long
 	for k, to := row.Find(pair.Second); k < to; k++ {
 		if b := levelIn(fields, &row[k], live); b != 0 {
 			seconds = append(seconds, b)
 		}
 	}
+	*buffer = seconds
 	for i, j := row.Find(pair.First); i < j; i++ {
 		if a := levelIn(fields, &row[i], live); a != 0 {
 			for _, b := range seconds {

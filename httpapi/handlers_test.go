@@ -60,6 +60,9 @@ func TestModelLife(t *testing.T) {
 	if job.Status != "succeeded" {
 		t.Errorf("the job: got %s", job.Status)
 	}
+	if a.must(200, get, "/api/v1/jobs/"+job.JobID, a.viewer, "").header.Get("X-Applied-Index") == "" {
+		t.Error("a job that has succeeded has no X-Applied-Index")
+	}
 	a.must(200, get, "/api/v1/jobs?limit=1", a.viewer, "")
 	a.must(404, get, "/api/v1/jobs/job_unknown", a.viewer, "")
 	a.must(404, remove, "/api/v1/jobs/job_unknown", a.editor, "")

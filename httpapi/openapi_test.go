@@ -402,3 +402,38 @@ func checkNoDefault(t *testing.T, path string, schema, schemas map[string]any) {
 		checkNoDefault(t, path+"/"+name, property.(map[string]any), schemas)
 	}
 }
+
+// A generated Java client throws if a value fits two objects of a oneOf, and reads a boolean as the
+// string of one.
+func TestAlternativesThatGeneratedClientsCanRead(t *testing.T) {
+	spec, err := parsedSpec()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var visit func(path string, ref *openapi3.SchemaRef)
+	visit = func(path string, ref *openapi3.SchemaRef) {
+		if ref == nil || ref.Ref != "" {
+			return
+		}
+		count := map[string]int{}
+		for _, one := range ref.Value.OneOf {
+			for _, kind := range one.Value.Type.Slice() {
+				count[kind]++
+			}
+		}
+		if count["object"] > 1 || count["string"] > 0 && count["boolean"] > 0 {
+			t.Errorf("%s is one of %v", path, count)
+		}
+		visit(path+"[]", ref.Value.Items)
+		visit(path+".*", ref.Value.AdditionalProperties.Schema)
+		for name, member := range ref.Value.Properties {
+			visit(path+"."+name, member)
+		}
+	}
+	for name, ref := range spec.Components.Schemas {
+		visit(name, ref)
+	}
+	if level := spec.Components.Schemas["V2Level"].Value; len(level.Type.Slice())+len(level.AnyOf) > 0 {
+		t.Error("V2Level has types; it must take any value")
+	}
+}

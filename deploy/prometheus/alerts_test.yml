@@ -416,3 +416,18 @@ tests:
       - expr: count by (alertname, namespace) (ALERTS{alertstate="firing", alertname=~".*Leader|.*CutOff|.*Down"})
         eval_time: 25m
         exp_samples: [{labels: '{alertname="PraetorAllNodesDown", namespace="shop"}', value: 1}]
+
+  - name: a disk refuses one tenant before it is full
+    interval: 1m
+    input_series:
+      - series: 'praetor_disk_full{job="praetor", instance="n1"}'
+        values: '0x10'
+      - series: 'praetor_disk_refuses_tenant{job="praetor", instance="n1"}'
+        values: '0x4 1x5'
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing", alertname="PraetorDiskFull"})
+        eval_time: 3m
+        exp_samples: []
+      - expr: count(ALERTS{alertstate="firing", alertname="PraetorDiskFull"})
+        eval_time: 7m
+        exp_samples: [{labels: '{}', value: 1}]

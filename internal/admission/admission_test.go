@@ -130,3 +130,22 @@ func TestCrossedSetsCostTheirProduct(t *testing.T) {
 		t.Errorf("got %d weights, want %d", got, want)
 	}
 }
+
+func TestHoldRunsBetweenOutcomes(t *testing.T) {
+	var shares Shares
+	s := new(Share)
+	enter := func(ctx context.Context) (Place, error) { return shares.Enter(ctx, s, s, 1, 1, 0, aloneUpdates) }
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	p, _ := enter(ended)
+	if err := s.Hold(ended, func() error { return nil }); err == nil {
+		t.Error("it ran while outcomes were under way")
+	}
+	p.Leave()
+	if err := s.Hold(t.Context(), func() error { _, err := enter(ended); return err }); err == nil {
+		t.Error("outcomes entered while it ran")
+	}
+	if _, err := enter(ended); err != nil {
+		t.Errorf("afterwards: got %v, want room", err)
+	}
+}

@@ -278,6 +278,9 @@ func TestTheLargestHistoryLeavesTheRestOfTheDisk(t *testing.T) {
 		if _, _, err := s.Respond(n.ctx, w, now(), mixed(1), nil); (err != nil) != refused {
 			t.Errorf("%s: got %v, want refused: %v", name, err, refused)
 		}
+		if tenant == n.tenant && own.DiskRefusesTenant() != refused {
+			t.Errorf("%s: the gauge says %v", name, !refused)
+		}
 	}
 	f("alone", n.tenant, 1000, 150, false)
 	if _, _, err := n.Access.CreateTenant(n.ctx, core.Write{}, "other", "Other"); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -77,6 +78,20 @@ func TestRewriteLosesNoWrite(t *testing.T) {
 	}
 	if file, _ := os.ReadFile(logs.Path); bytes.Contains(file, entryOf(2, 1).Data) {
 		t.Error("the file has an entry that was cut")
+	}
+}
+
+func TestRewriteFollowsALink(t *testing.T) {
+	moved, _ := sixEntries(t)
+	must(t, moved.Close())
+	dir := t.TempDir()
+	must(t, os.Symlink(moved.Path, filepath.Join(dir, FileName)))
+	logs, err := Open(dir, false)
+	must(t, err)
+	logs.KeepAfter = moved.KeepAfter
+	must(t, errors.Join(logs.Rewrite(t.Context(), 6), logs.Close()))
+	if file, err := os.ReadFile(moved.Path); err != nil || bytes.Contains(file, entryOf(2, 1).Data) {
+		t.Errorf("the file behind the link has an entry that was cut; %v", err)
 	}
 }
 

@@ -78,9 +78,14 @@ const boltTimeout = time.Second
 func Open(dir string, readOnly bool) (s *Store, err error) {
 	path := filepath.Join(dir, FileName)
 	defer recoverDamage(path, &err)
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && !readOnly {
+	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) && !readOnly {
 		if err := create(path); err != nil {
 			return nil, fmt.Errorf("make the log %s: %w", path, err)
+		}
+	}
+	if _, notLink := os.Readlink(path); notLink == nil { // a rewrite must replace the file, not the link
+		if path, err = filepath.EvalSymlinks(path); err != nil {
+			return nil, err
 		}
 	}
 	if err := checkLength(path); err != nil {

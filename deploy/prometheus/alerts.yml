@@ -288,6 +288,14 @@ groups:
           summary: "{{ $labels.instance }} does not log all decisions that it should"
           runbook: docs/runbook.md#praetordecisionlogloses
 
+      - alert: PraetorErasureFails
+        expr: praetor_decision_log_erasures_failing == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot erase from its decision log"
+          runbook: docs/runbook.md#praetorerasurefails
+
       - alert: PraetorTrainingFails
         expr: sum by (job, namespace) (increase(praetor_automatic_trainings_failed_total[6h])) > 0
         labels: {severity: warning}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"syscall"
 
 	"github.com/praetor-engine/praetor/internal/durable"
 )
@@ -45,6 +46,12 @@ func entriesOf(dir string) ([]fs.DirEntry, error) {
 	}
 	return os.ReadDir(dir)
 }
+
+// removeIfEmpty leaves a link, which os.Remove would take whatever is behind it.
+func removeIfEmpty(dir string) { _ = syscall.Rmdir(dir) }
+
+// SharesDisk reports whether the log's directory is on the disk of another.
+func (l *Log) SharesDisk(dir string) bool { return durable.SameDisk(l.options.Dir, dir) }
 
 // lockDir keeps a second node out. It would take this node's open files for what a crash has left.
 // A disk that fails does not stop the start: scores need no log.

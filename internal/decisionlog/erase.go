@@ -39,19 +39,37 @@ func (l *Log) UndoImport(tenant, importID string, before decision.InteractionID)
 func (l *Log) erase(tenant, content, ending string) bool {
 	f := l.files
 	name := sha256.Sum256([]byte(content))
-	path := filepath.Join(f.options.Dir, tenant, hex.EncodeToString(name[:])+ending)
 	f.mu.Lock() // eraseIn removes the file unless it is asked for again
 	defer f.mu.Unlock()
+	return f.request(filepath.Join(f.options.Dir, tenant, hex.EncodeToString(name[:])+ending), content)
+}
+
+// request writes what is to be erased, or remembers it for requestAgain. It is called with the lock.
+func (f *files) request(path, content string) bool {
 	err := durable.MkdirAll(filepath.Dir(path), 0o700) // what is queued may be the tenant's first
 	if err == nil {
 		err = durable.WriteFile(path, path+endTemp, []byte(content)) // after a snapshot the log does not ask again
 	}
 	if err != nil {
-		f.warn(err)
+		f.warn(fmt.Errorf("an erasure waits: %w", err))
+		if len(f.unwritten) < erasure.Max {
+			f.unwritten[path] = content
+		}
 		return false
 	}
+	delete(f.unwritten, path)
 	f.erasing = append(f.erasing, path)
 	return true
+}
+
+// requestAgain writes a few of the requests that the disk refused. It is called with the lock.
+func (f *files) requestAgain() {
+	left := 16 // the apply goroutine may wait for the lock
+	for path, content := range f.unwritten {
+		if left--; !f.request(path, content) || left == 0 {
+			return
+		}
+	}
 }
 
 // removal is what is to be erased: a customer's records, the outcomes of imports, or what a list
@@ -146,8 +164,9 @@ func (f *files) eraseAll(all []string) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			f.backlogs[tenant].erasing = false
-			if err != nil {
-				f.warn(err)
+			if delete(f.failing, tenant); err != nil {
+				f.failing[tenant] = true
+				f.warn(fmt.Errorf("an erasure waits: %w", err))
 				f.failed = append(f.failed, paths...)
 			}
 		})
@@ -161,8 +180,14 @@ func (f *files) eraseIn(dir string, paths []string) error {
 	removals, err := readRemovals(filepath.Base(dir), paths, f.options.now)
 	f.mu.Lock()
 	complete := slices.DeleteFunc(slices.Clone(f.complete), func(c completeFile) bool { return filepath.Dir(c.path) != dir })
+	stranded := slices.DeleteFunc(slices.Clone(f.stranded), func(path string) bool { return filepath.Dir(path) != dir })
 	f.mu.Unlock()
 	for _, e := range removals {
+		for _, path := range stranded {
+			if _, failed := rewriteWithout(path, e); !errors.Is(failed, fs.ErrNotExist) {
+				err = cmp.Or(err, failed)
+			}
+		}
 		for _, c := range complete {
 			err = cmp.Or(err, f.inTurn(func() error { return f.rewrite(c.path, e) })) // a damaged file holds up no other
 		}
@@ -177,7 +202,7 @@ func (f *files) eraseIn(dir string, paths []string) error {
 			_ = os.Remove(path)
 		}
 	}
-	_ = os.Remove(dir) // goes when it is empty
+	removeIfEmpty(dir)
 	return nil
 }
 

@@ -47,6 +47,10 @@ type files struct {
 	warned   time.Time
 	backlogs map[string]*backlog // of the tenants that have jobs
 
+	unwritten map[string]string // the content of files like those in erasing, which the disk refused
+	failing   map[string]bool   // tenants whose last erasure failed
+	stranded  []string          // files that could not be completed; the next start tries again
+
 	working chan struct{} // see inTurn
 }
 
@@ -126,7 +130,10 @@ func tenantOf(path string) string {
 }
 
 func newFiles(options *Options) *files {
-	return &files{options: options, bound: options.TotalBytes, growing: map[stream]*growing{}, opened: nameOf(time.Now()), backlogs: map[string]*backlog{}, working: make(chan struct{}, 1)}
+	return &files{
+		options: options, bound: options.TotalBytes, growing: map[stream]*growing{}, opened: nameOf(time.Now()), backlogs: map[string]*backlog{},
+		unwritten: map[string]string{}, failing: map[string]bool{}, working: make(chan struct{}, 1),
+	}
 }
 
 // write adds a record to its stream's file.
@@ -215,7 +222,7 @@ func (f *files) warn(err error) {
 		return
 	}
 	f.warned = time.Now()
-	f.options.Log.Warn().Err(err).Uint64("lost", f.figures.Lost).Msg("decisions cannot be logged")
+	f.options.Log.Warn().Err(err).Uint64("lost", f.figures.Lost).Msg("the decision log has a problem with its files")
 }
 
 // retryInterval is how often an erasure that failed is tried again. Each try reads all files of its tenant.
@@ -234,6 +241,7 @@ func (f *files) dropped(urgent bool) requests {
 	defer f.mu.Unlock()
 	all := requests{dropping: f.dropping}
 	f.dropping = nil
+	f.requestAgain()
 	if len(f.failed) > 0 && (urgent || time.Since(f.retried) >= retryInterval) {
 		f.erasing, f.failed, f.retried = append(f.erasing, f.failed...), nil, time.Now()
 	}
@@ -274,6 +282,9 @@ func (f *files) finish(key stream, g *growing) {
 		f.mu.Lock()
 		f.open -= g.bytes
 		f.backlogs[key.tenant].bytes -= g.bytes
+		if err != nil && g.bytes > 0 {
+			f.stranded = append(f.stranded, g.path)
+		}
 		if err != nil {
 			f.warn(err)
 		}
@@ -312,9 +323,6 @@ func (f *files) completeOne(path string) error {
 	} else if err := os.Rename(path, done); err != nil {
 		return err
 	}
-	if err := durable.SyncDir(filepath.Dir(done)); err != nil {
-		return err
-	}
 	info, err := os.Stat(done)
 	if err != nil {
 		return err
@@ -323,7 +331,7 @@ func (f *files) completeOne(path string) error {
 	f.complete = append(f.complete, completeFile{done, info.Size()})
 	f.bytes += info.Size()
 	f.mu.Unlock()
-	return nil
+	return durable.SyncDir(filepath.Dir(done))
 }
 
 // nameTime is how a file's name has the time when it was begun, in UTC.
@@ -389,11 +397,11 @@ func (f *files) dropNow(d dropping) {
 	f.later(d.tenant, func() { f.remove(dir, d.before) })
 }
 
-// remove deletes a tenant's complete files; see drop.
+// remove deletes a tenant's files; see drop.
 func (f *files) remove(dir, before string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.complete = slices.DeleteFunc(f.complete, func(c completeFile) bool {
+	remove := func(c completeFile) bool {
 		if began := order(c.path)[:len(nameTime)]; filepath.Dir(c.path) != dir || before < began && began < f.opened {
 			return false
 		}
@@ -403,8 +411,10 @@ func (f *files) remove(dir, before string) {
 		}
 		f.bytes -= c.bytes
 		return true
-	})
-	_ = os.Remove(dir) // goes when it is empty
+	}
+	f.complete = slices.DeleteFunc(f.complete, remove)
+	f.stranded = slices.DeleteFunc(f.stranded, func(path string) bool { return remove(completeFile{path: path}) })
+	removeIfEmpty(dir)
 }
 
 // completeAll completes every file, later, and then closes done.
@@ -431,6 +441,7 @@ func (f *files) stats() Stats {
 	defer f.mu.Unlock()
 	s := f.figures
 	s.Files, s.Bytes = len(f.complete), f.bytes+f.open
+	s.ErasuresFailing = len(f.unwritten)+len(f.failing) > 0
 	if f.open > 0 {
 		s.Files++
 	}
@@ -449,6 +460,9 @@ func (f *files) recover() error {
 		f.later(tenantOf(path), func() {
 			if err := f.inTurn(func() error { return f.recoverOne(path) }); err != nil {
 				f.options.Log.Warn().Err(err).Str("file", path).Msg("a file of decisions that was left open cannot be completed; it stays as it is")
+				f.mu.Lock()
+				f.stranded = append(f.stranded, path)
+				f.mu.Unlock()
 			}
 			f.sort()
 		})

@@ -85,6 +85,8 @@ type Stats struct {
 	DeletedFiles uint64 `metric:"decision_log_deleted_files_total" help:"Files of logged decisions deleted for the bound on all."`
 	Files        int    `metric:"decision_log_files" help:"Files of logged decisions on this node."`
 	Bytes        int64  `metric:"decision_log_bytes" help:"Their size, in bytes."`
+
+	ErasuresFailing bool `metric:"decision_log_erasures_failing" help:"1 while something cannot be erased from the files of logged decisions."`
 }
 
 // Log takes records from any goroutine and writes them by its own.
@@ -252,7 +254,7 @@ func (l *Log) StopGrowing(stop bool, least int64) {
 		f.bound = l.options.TotalBytes
 	} else if size := max(f.bytes+f.open, least); f.bound == l.options.TotalBytes && size < f.bound {
 		f.bound = size
-		f.warn(fmt.Errorf("the disk is nearly full: beyond %d bytes the oldest files are deleted", size))
+		f.warn(fmt.Errorf("the data disk has little room left: beyond %d bytes the oldest files are deleted", size))
 	}
 }
 

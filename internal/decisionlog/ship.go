@@ -62,6 +62,13 @@ func formatOf(path string) Format { return Format(strings.TrimPrefix(filepath.Ex
 
 // erasingIn reports whether something is still to be erased from a file.
 func (l *Log) erasingIn(path string) bool {
+	f := l.files
+	f.mu.Lock()
+	unwritten := len(f.unwritten) > 0
+	f.mu.Unlock()
+	if unwritten {
+		return true
+	}
 	for _, kind := range []string{endErase, endUndo, endMissed} {
 		if found, err := filepath.Glob(filepath.Join(l.options.Dir, filepath.Dir(path), "*"+kind)); err != nil || len(found) > 0 {
 			return true

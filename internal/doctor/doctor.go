@@ -102,6 +102,7 @@ var symptoms = []symptom{
 	{"praetor_decisions_lost_total", func(v float64, m client.NodeMetrics) bool {
 		return v > 20 && v > 0.01*m["praetor_decisions_remembered_total"]
 	}, Ailment{"praetoroutcomestoolate", "many outcomes came when their decisions were forgotten, so models expect less than is true", "lengthen the models' reward window (learningConfig.reward.window)"}},
+	{"praetor_decision_log_erasures_failing", above(0), Ailment{"praetorerasurefails", "something that was erased is still in the decision log", "the node's log says why; the node tries again by itself"}},
 	{"praetor_decision_log_lost_total", above(0), Ailment{"praetordecisionlogloses", "since the start, the disk refused records of the decision log", "the node's log says why"}},
 	{"praetor_http_panics_total", above(0), Ailment{"praetorerrors", "a request failed by a fault of praetor's", "the log has the place; please report it"}},
 }

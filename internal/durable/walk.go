@@ -2,6 +2,7 @@ package durable
 
 import (
 	"cmp"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -28,6 +29,9 @@ type walker struct {
 func (w *walker) walk(root string) error {
 	info, err := os.Stat(root)
 	if err != nil {
+		if target, notLink := os.Readlink(root); notLink == nil { // its files are out of reach, not deleted
+			err = fmt.Errorf("%s is a link to %s, which cannot be read (%v): mount its volume, or remove the link", root, target, err)
+		}
 		return w.visit(root, nil, err)
 	}
 	if w.overlaps(root) {

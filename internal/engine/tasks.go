@@ -111,9 +111,8 @@ func (e *Engine) periodicTasks() []*task {
 		{name: "disk", interval: time.Second, begin: always(func(context.Context, time.Time) {
 			s := e.Node.Status()
 			e.WatchDisk(s.DiskBytes, s.DiskFree)
-			if margin := core.DiskMargin(s.DiskBytes); e.config.Decisions.Dir == "" { // on the same disk; it stops before outcomes do
-				e.local.decisions.StopGrowing(s.DiskFree < margin*5/4, int64(margin/4))
-			}
+			margin, log := core.DiskMargin(s.DiskBytes), e.local.decisions // it stops before outcomes do
+			log.StopGrowing(s.DiskFree < margin*5/4 && log.SharesDisk(e.config.Cluster.DataDir), int64(margin/4))
 		})},
 		{name: "absent_nodes", interval: 2 * time.Second, begin: at(outcomes.NewAbsences(e.Outcomes).Look)},
 		{name: "lake", interval: min(time.Second, e.config.Lake.Every), leader: true, begin: func() work { return lakes.NewWriter(e.Lakes).Look }},

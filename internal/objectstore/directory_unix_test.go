@@ -36,4 +36,10 @@ func TestAFolderThatWasMovedToAnotherDisk(t *testing.T) {
 	if all, err := d.List(t.Context(), ""); err != nil || len(all) != 1 || all[0].Name != "day/a" {
 		t.Errorf("got %v, %v; want the object day/a", all, err)
 	}
+	if err := os.Symlink(d.path("not/mounted"), d.path("next")); err != nil {
+		t.Fatal(err)
+	}
+	if all, err := d.List(t.Context(), ""); err == nil {
+		t.Errorf("got %v, want an error: a folder is out of reach", all)
+	}
 }

@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -195,6 +196,7 @@ func (f *Queue) wait(ctx context.Context, p *proposal) (Result, error) {
 // enters the log.
 func (f *Queue) giveUp(p *proposal, reason string, cause error, why string) (Result, error) {
 	if p.state.CompareAndSwap(queued, abandoned) {
+		f.remove(p)
 		f.release(p)
 		return Result{}, logentry.Unavailable(reason, cause, "%s before the write entered the log; nothing was written, try again", why)
 	}
@@ -203,6 +205,16 @@ func (f *Queue) giveUp(p *proposal, reason string, cause error, why string) (Res
 		return p.result, p.err
 	default:
 		return Result{}, logentry.Indeterminate(cause, "%s before the write was confirmed; a retry with the same idempotency key says whether it was accepted", why)
+	}
+}
+
+// remove takes an abandoned proposal out of the queue. Without a leader nothing else would.
+func (f *Queue) remove(p *proposal) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if i := slices.Index(f.queue, p); i >= 0 {
+		f.queue = slices.Delete(f.queue, i, i+1)
+		f.queueBytes -= len(p.command)
 	}
 }
 

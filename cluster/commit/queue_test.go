@@ -360,3 +360,20 @@ func TestSentAgainTooLate(t *testing.T) {
 		b.wantKind(t, "a", decision.KindUnavailable)
 	})
 }
+
+// A proposal that was given up counts against no bound, so it must not wait for the next leader.
+func TestRefusedProposalsLeaveTheQueueWithoutALeader(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, b *bench) {
+		b.log.shut.Store(true)
+		for range 10 {
+			if _, err := b.Propose(t.Context(), []byte("refused")); decision.KindOf(err) != decision.KindUnavailable {
+				t.Errorf("got %v, want it unavailable", err)
+			}
+		}
+		b.Queue.mu.Lock()
+		defer b.Queue.mu.Unlock()
+		if len(b.queue) != 0 || b.queueBytes != 0 {
+			t.Errorf("got %d proposals of %d bytes in the queue, want none", len(b.queue), b.queueBytes)
+		}
+	})
+}

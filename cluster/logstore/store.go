@@ -290,7 +290,8 @@ func (s *Store) GetLog(index uint64, l *raft.Log) error {
 	err := s.Read(index, l)
 	if errors.Is(err, ErrDamaged) {
 		s.OnFail(err)
-		*l = raft.Log{Index: index, Type: raft.LogCommand}
+		// Without any checksum, a follower would take it as new and give it one.
+		*l = raft.Log{Index: index, Type: raft.LogCommand, Extensions: []byte{0}}
 		return nil
 	}
 	return err

@@ -67,6 +67,12 @@ func TestDamageFoundWhileRunning(t *testing.T) {
 	if err := CheckRecord(&got); err == nil {
 		t.Error("got a record that passes its checksum")
 	}
+	follower, err := Open(t.TempDir(), false)
+	must(t, err)
+	defer follower.Close()
+	if err := follower.StoreLog(&got); err == nil {
+		t.Error("got a record that a follower stores")
+	}
 	failed = nil
 	logs.writeFailed(syscall.ENOSPC)
 	if failed != nil {

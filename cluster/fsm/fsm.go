@@ -53,13 +53,22 @@ type FSM struct {
 	index      uint64
 	configured atomic.Uint64
 
-	// See SinceSnapshot.
+	// See SinceSnapshot. A restore replaces the counter: a snapshot that is still being written
+	// subtracts from the old one.
+	since atomic.Pointer[workCounter]
+}
+
+type workCounter struct {
 	entries, bytes atomic.Uint64
 	took           atomic.Int64 // nanoseconds
 }
 
 // New returns an FSM that has applied nothing.
-func New(cfg Config) *FSM { return &FSM{cfg: cfg} }
+func New(cfg Config) *FSM {
+	f := &FSM{cfg: cfg}
+	f.since.Store(new(workCounter))
+	return f
+}
 
 // Roster returns the members as of the last entry. Only the FSM changes it.
 func (f *FSM) Roster() *members.Roster { return &f.roster }
@@ -101,7 +110,8 @@ type Work struct {
 
 // SinceSnapshot returns what the next start would apply again.
 func (f *FSM) SinceSnapshot() Work {
-	return Work{f.entries.Load(), f.bytes.Load(), time.Duration(f.took.Load())}
+	c := f.since.Load()
+	return Work{c.entries.Load(), c.bytes.Load(), time.Duration(c.took.Load())}
 }
 
 // response is what Raft hands to the proposer of an entry.
@@ -116,17 +126,17 @@ func (f *FSM) Apply(l *raft.Log) any {
 	if err := f.cfg.Failed(); err != nil {
 		return response{err: err}
 	}
-	began := time.Now()
+	began, since := time.Now(), f.since.Load()
 	e, a, err := f.apply(l)
-	f.took.Add(int64(time.Since(began)))
+	since.took.Add(int64(time.Since(began)))
 	if err != nil {
 		err = fmt.Errorf("apply entry %d: %w", l.Index, err)
 		f.cfg.Fail(err)
 		return response{err: err}
 	}
 	// Counted before anybody learns of the entry: a backup takes no new snapshot if none is counted.
-	f.entries.Add(1)
-	f.bytes.Add(uint64(len(l.Data)))
+	since.entries.Add(1)
+	since.bytes.Add(uint64(len(l.Data)))
 	f.term.Store(l.Term)
 	f.cfg.Visible.Applied(l.Index, a.Done)
 	if f.cfg.Unconfirmed != nil {
@@ -243,7 +253,7 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	now := f.Time()
 	return &capture{
 		Capture: c, state: datadir.State{At: now.At, Steps: now.Steps, Level: f.Level(), Roster: f.roster.All()},
-		work: f.SinceSnapshot(), fsm: f,
+		work: f.SinceSnapshot(), since: f.since.Load(),
 	}, nil
 }
 
@@ -286,9 +296,7 @@ func (f *FSM) restore(src *snapshot.Source) error {
 	f.roster.Replace(state.Roster)
 	f.index = src.Manifest().Index
 	f.configured.Store(0)
-	f.entries.Store(0)
-	f.bytes.Store(0)
-	f.took.Store(0)
+	f.since.Store(new(workCounter))
 	f.cfg.Visible.Set(f.index)
 	if f.cfg.Unconfirmed != nil {
 		f.cfg.Unconfirmed.Restored()
@@ -301,7 +309,7 @@ type capture struct {
 	Capture
 	state datadir.State
 	work  Work // since the snapshot before, at the capture
-	fsm   *FSM
+	since *workCounter
 }
 
 // Persist implements raft.FSMSnapshot. Raft closes the sink.
@@ -321,9 +329,9 @@ func (c *capture) Persist(sink raft.SnapshotSink) error {
 		return err
 	}
 	s.OnCommit = func() { // what was applied since the capture still counts
-		c.fsm.entries.Add(-c.work.Entries)
-		c.fsm.bytes.Add(-c.work.Bytes)
-		c.fsm.took.Add(-int64(c.work.Took))
+		c.since.entries.Add(-c.work.Entries)
+		c.since.bytes.Add(-c.work.Bytes)
+		c.since.took.Add(-int64(c.work.Took))
 	}
 	return nil
 }

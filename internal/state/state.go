@@ -334,9 +334,15 @@ func (s *State) Adopt(from *State, id string, m catalogue.Move) catalogue.Tenant
 	return is
 }
 
-// Only drops all tenants but one.
+// Only drops all tenants but one. The erasures and the lake go too: they name erased customers
+// of all tenants, and no other cluster adopts them.
 func (s *State) Only(id string) {
 	s.Erasures = &erasure.List{}
+	for i, p := range s.Own {
+		if _, is := p.(*lake.Lake); is {
+			s.Own[i] = lake.New()
+		}
+	}
 	for _, t := range s.Catalogue.AllTenants() {
 		if t.ID != id {
 			_, _, _ = s.Catalogue.DeleteTenant(t.ID) // it is there

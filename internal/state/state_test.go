@@ -35,3 +35,23 @@ func TestADigestMakesNoCopyOfTheRegistry(t *testing.T) {
 		t.Errorf("fingerprint %s, want %s", got, want)
 	}
 }
+
+// What is left by Only goes into the log of another cluster.
+func TestAnExportHasNoErasedCustomers(t *testing.T) {
+	s := New(monitor.NewStore())
+	for _, id := range []string{"moves", "stays"} {
+		if _, err := s.Catalogue.CreateTenant(id, id, 1, 0); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := s.Own[1].Restore(`{"id":"lake","sequence":1,"removals":[{"sequence":1,"tenantId":"stays","customerId":"ann@example.com"}]}`); err != nil {
+		t.Fatal(err)
+	}
+	s.Only("moves")
+	for _, p := range s.Capture() {
+		var form strings.Builder
+		if err := p.Encode(&form); err != nil || strings.Contains(form.String(), "ann@example.com") {
+			t.Errorf("section %s: got %q, %v, want no customer of another tenant", p.Name, &form, err)
+		}
+	}
+}

@@ -104,7 +104,7 @@ func checkRestorable(dir string) error {
 		return err
 	}
 	// Every new ext4 volume has this one.
-	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "lost+found" })
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e.Name() == durable.LostAndFound })
 	if len(entries) > 0 && !restoring(dir) {
 		return decision.Errorf(decision.KindConflict, "directory %s is not empty; a backup is restored into an empty one", dir)
 	}
@@ -208,9 +208,6 @@ func copySnapshot(w *snapshot.Writer, src *snapshot.Source, state []byte) error 
 	m := src.Manifest()
 	dirs := make(map[string]string) // in the copy
 	for _, name := range m.Dirs {
-		if top(name) != name {
-			continue
-		}
 		path, err := w.Dir(name)
 		if err != nil {
 			return err
@@ -221,9 +218,10 @@ func copySnapshot(w *snapshot.Writer, src *snapshot.Source, state []byte) error 
 		dirs[name] = path
 	}
 	for _, f := range m.Files {
-		if dir, ok := dirs[top(f.Name)]; ok {
-			from, _ := src.Dir(top(f.Name))
-			rest := filepath.FromSlash(f.Name[len(top(f.Name))+1:])
+		top, rest, _ := strings.Cut(f.Name, "/")
+		if dir, ok := dirs[top]; ok {
+			from, _ := src.Dir(top)
+			rest = filepath.FromSlash(rest)
 			if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, rest)), 0o700); err != nil {
 				return err
 			}
@@ -252,14 +250,4 @@ func copySection(w *snapshot.Writer, src *snapshot.Source, name string, state []
 	}
 	_, err = io.Copy(to, from)
 	return errors.Join(err, from.Close())
-}
-
-// top is the first element of a path with slashes.
-func top(name string) string {
-	for i := range name {
-		if name[i] == '/' {
-			return name[:i]
-		}
-	}
-	return name
 }

@@ -114,11 +114,8 @@ func (f *FSM) SinceSnapshot() Work {
 	return Work{c.entries.Load(), c.bytes.Load(), time.Duration(c.took.Load())}
 }
 
-// response is what Raft hands to the proposer of an entry.
-type response struct {
-	results []any
-	err     error
-}
+// response is what Apply returns, for Replay. Proposers get their results by Config.Unconfirmed.
+type response struct{ err error }
 
 // Apply implements raft.FSM. What cannot be applied stops the node: to continue
 // would make its state differ from the others'.
@@ -143,7 +140,7 @@ func (f *FSM) Apply(l *raft.Log) any {
 		f.cfg.Unconfirmed.Applied(e, e.Void(), a.Results)
 	}
 	f.cfg.Applied()
-	return response{results: a.Results}
+	return response{}
 }
 
 func (f *FSM) apply(l *raft.Log) (*logentry.Envelope, Applied, error) {

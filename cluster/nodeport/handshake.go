@@ -130,7 +130,7 @@ func decodeHello(b []byte) (h Hello, version byte, err error) {
 }
 
 func paddedID(b []byte, n byte) (string, error) {
-	if int(n) > len(b) || bytes.Trim(b[n:], "\x00") != nil && len(bytes.Trim(b[n:], "\x00")) > 0 {
+	if int(n) > len(b) || len(bytes.Trim(b[n:], "\x00")) > 0 {
 		return "", errHello(fmt.Sprintf("node id of %d bytes in %q", n, b))
 	}
 	id := string(b[:n])

@@ -11,7 +11,7 @@ import (
 // roomPoll is how often a node whose disk is full tries to write again.
 const roomPoll = 500 * time.Millisecond
 
-// CheckRoom returns an error when the disk has no room for more entries.
+// checkRoom returns an error when the disk has no room for more entries.
 func (n *Node) checkRoom() error { return logstore.CheckRoom(n.cfg.DataDir, n.full.is.Load()) }
 
 // logFull waits after an append that found the disk full. A leader is muted meanwhile, so that

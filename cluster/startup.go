@@ -130,7 +130,7 @@ func (n *Node) begin(rc *raft.Config, store *logstore.Watchdog, trans raft.Trans
 	return raft.BootstrapCluster(rc, store, store, n.dir.Snapshots, trans, datadir.FoundingMembers(n.cfg.NodeID, n.cfg.Peers, local))
 }
 
-// FoundsAlone says that with an empty directory this node founds a cluster of its
+// foundsAlone says that with an empty directory this node founds a cluster of its
 // own.
 func (c *Config) foundsAlone() bool { return len(c.Join) == 0 && len(c.Peers) < 2 }
 

@@ -38,6 +38,7 @@ import (
 //	raft.db     the log, and Raft's term and vote
 //	snapshots/  see package snapshot
 //	refused-leader  why the node stopped, see rememberRefusal
+//	lost-members  whom a restore or a recovery left behind, see Lost
 //	restore.tmp a restore began; it is finished when node.json is there
 const (
 	lockName      = "LOCK"

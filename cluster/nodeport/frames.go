@@ -78,7 +78,7 @@ func readFrame(r io.Reader, admit func(op byte, size int) error) (f frame, err e
 	return f, nil
 }
 
-// readPayload allocates at most frameChunk more than has arrived, so that a length alone costs no
+// readPayload allocates frameChunk, or twice what has arrived, so that a length alone costs little
 // memory.
 func readPayload(r io.Reader, size int) ([]byte, error) {
 	b := make([]byte, 0, min(size, frameChunk))

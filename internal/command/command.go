@@ -89,7 +89,7 @@ const (
 	KindUndoImport    Kind = 71
 	KindSnoozeAlert   Kind = 72
 	// KindMoveTenant says where a tenant is that moves to another cluster, KindImportTenant brings
-	// a piece of one, in the form of package machine.
+	// a piece of one, in the form of package state.
 	KindMoveTenant   Kind = 73
 	KindImportTenant Kind = 74
 	KindOperate      Kind = 60

@@ -103,7 +103,7 @@ func (m *Machine) refreshExperiments() {
 	m.Directory.experiments.Store(next)
 }
 
-// Experiment returns the runtime that there is for the experiment, or a new
+// experiment returns the runtime that there is for the experiment, or a new
 // one that goes on from it.
 func (m *Machine) experiment(x catalogue.ActiveExperiment, old *experiments) *Experiment {
 	rt := &Experiment{Experiment: scoring.Experiment{ActiveExperiment: x, Decisions: make(experiment.DecisionCounters, len(x.Plan.Variants))}}

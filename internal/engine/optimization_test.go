@@ -462,3 +462,20 @@ func BenchmarkServe(b *testing.B) {
 		x.Serve("visitor-1", 1, at)
 	}
 }
+
+// A node that is gone never takes back the mark of its training.
+func TestAutoTrainGoesOnWithoutTheNodeThatTrained(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	d := page("mab", 0)
+	d.AutoTrain = &optimization.AutoTrain{EveryObservations: 120}
+	o := n.optimization(d)
+	must2(core.Do[*machine.BegunTraining](n.ctx, n.Core, n.w().Header(command.KindBeginOptimizationTraining), command.BeginOptimizationTraining{ModelID: o.Model.ID, Node: "gone"}))
+	n.seen(o, 20, "a")
+	trainer := optimizations.NewTrainer(n.Optimizations)
+	for want, after := range []time.Duration{50 * time.Minute, 70 * time.Minute} {
+		if trainer.Look(n.ctx, time.Now().Add(after)); len(trainer.Tried) != want {
+			t.Errorf("after %v: got %d trainings, want %d", after, len(trainer.Tried), want)
+		}
+	}
+}

@@ -545,3 +545,22 @@ func TestADatabaseThatHangsHoldsNoWorker(t *testing.T) {
 	}
 	<-own.Done
 }
+
+func TestACancelledTrainingDoesNotFailItsModel(t *testing.T) {
+	t.Parallel()
+	silent := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer silent.Close()
+	n := fresh(t, func(c *Config) { c.Endpoints.AllowHTTP, c.Endpoints.Allow = true, []string{"127.0.0.1"} })
+	o := n.optimization(page(optimization.CMAB, 0))
+	n.metric(shown())
+	n.metric(signups())
+	n.connect(warehouses.ProviderPostgres, fmt.Sprintf(`{"host":"127.0.0.1","port":%d,"database":"d","user":"u","password":"p","sslmode":"disable"}`, silent.Addr().(*net.TCPAddr).Port))
+	n.Background.Go(func() { _, _, _ = n.Optimizations.Train(n.ctx, n.w(), o.Model.ID, nil) })
+	defer must(silent.Accept()).Close()
+	j := n.Jobs.TrainingOf(o.Model.ID)
+	must(n.Jobs.Cancel(n.ctx, "t1", j.ID))
+	<-j.Done
+	if m := must(n.Optimizations.Model("t1", o.Model.ID)).Model; m.Status != optimization.ModelCreated {
+		t.Errorf("the job is %s and the model %s (%q), want the model as before", j.Snapshot().Status, m.Status, m.Problem)
+	}
+}

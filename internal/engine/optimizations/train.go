@@ -180,7 +180,7 @@ func (t *training) abandon(run uint64, cause error) {
 	switch decision.KindOf(cause) {
 	case decision.KindConflict, decision.KindBadRequest:
 	default:
-		if !t.optimizations.jobs.Stopping() {
+		if !errors.Is(cause, context.Canceled) && !t.optimizations.jobs.Stopping() {
 			problem = jobs.Failure(cause).Message
 		}
 	}

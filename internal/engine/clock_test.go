@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
@@ -128,5 +130,23 @@ func TestDecisionsFromTheFutureEndAWindowAfterTheStart(t *testing.T) {
 	n.Outcomes.RecordSilence(n.ctx, n.DecisionTime().Steady()+oneHour)
 	if got := n.Outcomes.Silent.Load(); got != 90 {
 		t.Errorf("%d decisions are silent, want 90", got)
+	}
+}
+
+// The lease of a move is a steady time. Every standstill of a cluster leaves that behind the date.
+func TestTheLeaseOfAMoveAfterAStandstill(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, func(c *Config) { c.Cluster.Clock = func() time.Time { return time.Now().Add(-24 * time.Hour) } })
+	m := n.model("m", decision.ContextualBandit)
+	n.stop()
+	n = start(t, n.dir)
+	must2(n.Cells.Move(n.ctx, core.Write{}, n.tenant, "a", catalogue.Copying, time.Hour))
+	if got := n.Stats().TenantsMoving; got != 1 {
+		t.Errorf("got %d tenants that move, want 1", got)
+	}
+	n.everyTenthAccepts(m, 300, now())
+	n.Outcomes.CountSilence(n.ctx, now()+oneHour/2)
+	if got := n.Outcomes.Counted.Load(); got != 0 {
+		t.Errorf("the silence of %d decisions counted during the copy, want none", got)
 	}
 }

@@ -137,7 +137,7 @@ func (e *Engine) Stats() Stats {
 	s.ServedExposures, s.ExposureGroups = e.Optimizations.Served.Served.Load(), e.Optimizations.Served.Groups.Load()
 	s.Tenants, s.Champions = len(m.Directory.Tenants()), m.Directory.Champions()
 	for _, t := range m.Directory.Tenants() {
-		if t.At(decision.TimeOf(time.Now())) != catalogue.Home {
+		if t.At(e.Steady()) != catalogue.Home {
 			s.TenantsMoving++
 		}
 		s.LargestTenant = max(s.LargestTenant, m.Shares.Account(t.Owner()).Bytes())

@@ -198,7 +198,7 @@ func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
 	ctx, cancel := context.WithTimeout(ctx, CountInterval/4)
 	defer cancel()
 	asks, tenants := s.Machine.Directory.SilentFamilies(), s.Machine.Directory.Tenants()
-	date := now + s.pending.Now().Steps
+	ofLog := s.Steady() // leases are measured by it
 	if !asks.Any() {
 		return
 	}
@@ -207,7 +207,7 @@ func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
 		// An outcome takes the place of a silence that is marked here as counted. So none may be on
 		// its way to the log when a tenant that moves cannot write any more.
 		t := tenants[tenantID]
-		return t.At(date) == catalogue.Home && asks.Has(tenantID, family) && !refused[t.Ordinal]
+		return t.At(ofLog) == catalogue.Home && asks.Has(tenantID, family) && !refused[t.Ordinal]
 	}
 	for ctx.Err() == nil {
 		silent := s.pending.Provisional(now, counts, maxProvisional)

@@ -659,3 +659,18 @@ func TestAPauseInAFamilyWithoutChampion(t *testing.T) {
 		t.Error("the family has a champion after the experiment")
 	}
 }
+
+// Two variants with one name would share their counts on a node that restores a snapshot.
+func TestAChallengerCannotHaveTheNameOfAnotherVariant(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	a, b := n.rivals()
+	x := n.experiment(definition("e", "draft", a.ID, 50, b.ID, 50))
+	for _, key := range []string{experiment.Champion, experiment.Holdout} {
+		m := n.model(key, decision.Bayesian)
+		_, _, err := n.Experiments.Create(n.ctx, n.w(), definition("of "+key, "draft", a.ID, 50, m.ID, 50))
+		wantError(t, "create", err, decision.KindBadRequest, "challengers[0].modelId")
+		_, _, err = n.Experiments.Update(n.ctx, n.w(), x.ID, fmt.Appendf(nil, `{"challengers":[{"modelId":%q,"trafficPct":50}]}`, m.ID))
+		wantError(t, "update", err, decision.KindBadRequest, "challengers[0].modelId")
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"strings"
 	"sync"
@@ -94,7 +95,7 @@ func (s *Experiments) Create(ctx context.Context, w core.Write, definition json.
 	if c.StartedAt != 0 && d.Status != experiment.StatusActive {
 		return nil, core.Receipt{}, decision.Invalid("startedAt", "is for an experiment that is active from the beginning, got one that is %s", d.Status)
 	}
-	if err := s.checkPromotable(ctx, w.Principal.TenantID, &experiment.Definition{}, &d); err != nil {
+	if err := s.checkChallengers(ctx, w.Principal.TenantID, &experiment.Definition{}, &d); err != nil {
 		return nil, core.Receipt{}, err
 	}
 	return core.Do[*catalogue.Experiment](ctx, s.Core, w.Header(command.KindCreateExperiment), c)
@@ -108,7 +109,7 @@ func (s *Experiments) Update(ctx context.Context, w core.Write, id string, field
 	}
 	next, err := old.Definition.With(fields)
 	if err == nil {
-		err = s.checkPromotable(ctx, w.Principal.TenantID, &old.Definition, &next)
+		err = s.checkChallengers(ctx, w.Principal.TenantID, &old.Definition, &next)
 	}
 	if next.Status = old.Status; err == nil && !reflect.DeepEqual(next, old.Definition) { // it can always be paused
 		err = s.Memory.Fits(w.Principal.TenantID, 0)
@@ -118,6 +119,29 @@ func (s *Experiments) Update(ctx context.Context, w core.Write, id string, field
 	}
 	s.Reporter.flush(ctx, id) // customers served a moment ago keep their variant too
 	return core.Do[*catalogue.Experiment](ctx, s.Core, w.Header(command.KindUpdateExperiment), command.UpdateExperiment{ID: id, Fields: fields})
+}
+
+// checkChallengers is checkPromotable, and also refuses a new challenger whose key is the name of another
+// variant. Counts are stored by these names.
+func (s *Experiments) checkChallengers(ctx context.Context, tenant string, old, next *experiment.Definition) error {
+	for i, c := range next.Challengers {
+		if old.Uses(c.ModelID) && c.ModelID != old.ChampionModelID {
+			continue
+		}
+		mr, err := s.Machine.Directory.Find(tenant, c.ModelID)
+		if err != nil { // it may have been made through another node
+			if err := s.Barrier(ctx); err != nil {
+				return err
+			}
+			if mr, err = s.Machine.Directory.Find(tenant, c.ModelID); err != nil {
+				break // the log refuses it
+			}
+		}
+		if key := mr.Record().Key; key == experiment.Champion || key == experiment.Holdout {
+			return decision.Invalid(fmt.Sprintf("challengers[%d].modelId", i), "must be a model with another key: %q is the name of another variant", key)
+		}
+	}
+	return s.checkPromotable(ctx, tenant, old, next)
 }
 
 // Delete removes an experiment that is not active.

@@ -66,3 +66,22 @@ func TestUnassignedDecisionsWaitForTheirLevel(t *testing.T) {
 		t.Errorf("got %d samples and the mark %v, want 1 and none", got, n.newest().Unassigned)
 	}
 }
+
+// An outcome without a decision counts for its customer's variant, also right after the assignment.
+func TestAnOutcomeThatNamesAnotherModelRightAfterTheAssignment(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	a, b := n.rivals()
+	x := n.experiment(definition("e", "active", a.ID, 50, b.ID, 50))
+	n.Engine.stop() // no task replicates the assignment
+	n.Background.Wait()
+	assigned := must(n.Experiments.Assignment("t1", x.ID, "c", now())).ModelID
+	o := outcome("accept", "c", "o")
+	o.ModelID, o.At = map[string]string{a.ID: b.ID, b.ID: a.ID}[assigned], int64(x.CreatedAt)
+	n.record(o)
+	for _, v := range n.results(x.ID).Variants {
+		if own := v.ModelID == assigned; own != (v.Samples == 1) {
+			t.Errorf("%s: got %d samples, and it is the customer's variant: %v", v.Variant, v.Samples, own)
+		}
+	}
+}

@@ -263,14 +263,17 @@ func (r *Reporter) unreported(x *machine.Experiment, outcomes []machine.OutcomeI
 	defer m.RUnlock()
 	for i := range outcomes {
 		o := &outcomes[i]
-		if o.ModelID != "" && !o.Unassigned { // counts for that model's variant
+		if o.ModelID != "" && o.Joined && !o.Unassigned { // counts for that model's variant
 			continue
 		}
-		hash := x.Plan.Assign(o.CustomerID, o.At).Hash
-		if !x.Seen.Has(hash) {
+		a := x.Plan.Assign(o.CustomerID, o.At)
+		if o.ModelID != "" && !o.Joined && (o.ModelID == a.Variant.ModelID || !x.Uses(o.ModelID)) {
+			continue // the assignment changes nothing
+		}
+		if !x.Seen.Has(a.Hash) {
 			continue
 		}
-		if fresh, _ := m.Catalogue.Unassigned(x.TenantID, x.ID, []uint64{hash}); len(fresh) > 0 {
+		if fresh, _ := m.Catalogue.Unassigned(x.TenantID, x.ID, []uint64{a.Hash}); len(fresh) > 0 {
 			return true
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 	"time"
 
@@ -153,6 +154,16 @@ func (c *Config) Validate() error {
 	} {
 		if v < 1 {
 			errs = append(errs, fmt.Errorf("engine: %s must be at least 1, got %d", name, v))
+		}
+	}
+	const day = 24 * time.Hour
+	for name, days := range map[string]struct{ got, most int64 }{ // more overflow, and would retain next to nothing
+		"MaxHistoryDays": {c.Limits.MaxHistoryDays, math.MaxInt64 / day.Nanoseconds()},
+		"MaxAuditDays":   {c.Limits.MaxAuditDays, math.MaxInt64 / day.Milliseconds()},
+		"Lake.Days":      {int64(c.Lake.Days), math.MaxInt32},
+	} {
+		if days.got > days.most {
+			errs = append(errs, fmt.Errorf("engine: %s must be at most %d, got %d", name, days.most, days.got))
 		}
 	}
 	if c.CheckInterval <= 0 {

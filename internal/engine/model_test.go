@@ -3,6 +3,7 @@ package engine
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 
@@ -358,5 +359,18 @@ func TestLearningConfigIsChecked(t *testing.T) {
 		wantError(t, "CreateModel with "+config, err, decision.KindBadRequest, path)
 		_, _, err = n.Registry.UpdateModel(n.ctx, n.w(), m.ID, with(t, catalogue.ModelFields{}, "learningConfig", config))
 		wantError(t, "UpdateModel with "+config, err, decision.KindBadRequest, path)
+	}
+}
+
+// Such a number of days overflows, and then retains next to nothing.
+func TestConfigRefusesDaysThatOverflow(t *testing.T) {
+	t.Parallel()
+	c := testConfig(t.TempDir())
+	c.Limits.MaxHistoryDays, c.Limits.MaxAuditDays, c.Lake.Days = 213_504, math.MaxInt64, math.MaxUint32
+	err := c.Validate()
+	for _, want := range []string{"MaxHistoryDays", "MaxAuditDays", "Lake.Days"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Validate() = %v, want it to name %s", err, want)
+		}
 	}
 }

@@ -806,7 +806,7 @@ type ExperimentTotals struct {
 	Customers int            // assigned in running experiments
 	Dropped   uint64         // customers for whom there was no room
 	Sticky    int            // who keep a variant of an earlier split
-	ByTenant  map[string]int // Customers and Sticky together
+	ByTenant  map[string]int // Customers and Sticky together, also of experiments that have ended
 }
 
 // ExperimentTotals returns the present figures.
@@ -819,8 +819,8 @@ func (c *Catalogue) ExperimentTotals() (s ExperimentTotals) {
 				s.Customers += x.customers.Len()
 				s.Dropped += x.customers.Dropped() + x.overflow
 				s.Sticky += x.sticky.Len()
-				s.ByTenant[t.ID] += x.customers.Len() + x.sticky.Len()
 			}
+			s.ByTenant[t.ID] += x.customers.Len() + x.sticky.Len()
 		}
 	}
 	return s

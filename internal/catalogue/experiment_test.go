@@ -273,3 +273,21 @@ func TestOutcomesThatNameAModelCountByAssignment(t *testing.T) {
 	f("of the earlier system", 13, true, created-1, false)
 	f("older log", 12, true, created, false)
 }
+
+// An experiment has its customers until it is deleted.
+func TestTheCustomersOfAnEndedExperimentCountAsMemory(t *testing.T) {
+	c := experimental(t)
+	d := experiment.Between("m0", "m1")
+	d.Status = experiment.StatusActive
+	d.Key, d.Name = "x", "x"
+	if _, err := c.CreateExperiment("t", "x", &d, 0, 1); err != nil {
+		t.Fatal(err)
+	}
+	c.AssignCustomers("t", "x", 1, []uint64{1, 2, 3}, 2)
+	if _, err := c.UpdateExperiment("t", "x", json.RawMessage(`{"status":"completed"}`), 3); err != nil {
+		t.Fatal(err)
+	}
+	if got := c.ExperimentTotals(); got.ByTenant["t"] != 3 || got.Customers != 0 {
+		t.Errorf("got %+v, want 3 customers of the tenant, and none in running experiments", got)
+	}
+}

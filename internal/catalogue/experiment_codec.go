@@ -64,7 +64,7 @@ type capturedExperiment struct {
 // ExperimentsCapture is the experiments as of one log index.
 type ExperimentsCapture []capturedExperiment
 
-// CaptureExperiments returns the present experiments. It copies references only.
+// CaptureExperiments returns the present experiments. It encodes their tallies.
 func (c *Catalogue) CaptureExperiments() ExperimentsCapture {
 	var all ExperimentsCapture
 	for _, t := range c.sortedTenants() {

@@ -1,6 +1,5 @@
-// Package engine holds the use cases: it turns a request into a replicated
-// command or into a read of a published view. It is the only package that knows
-// both the actors and the cluster.
+// Package engine is one node. It puts the use cases of the packages below it together,
+// and starts and stops them.
 package engine
 
 import (

@@ -22,8 +22,8 @@ type task struct {
 	name     string // of its metrics
 	interval time.Duration
 	leader   bool // only while the node leads and takes writes
-	// begin returns what to do. A leader's task begins again with each term: what it
-	// remembers from one time to the next ends with the term.
+	// begin returns what to do. A leader's task begins again, and so forgets what it
+	// remembered, after an interval at which the node did not lead.
 	begin func() work
 
 	runs  atomic.Uint64

@@ -52,7 +52,7 @@ func (s *Optimizations) PublicOrigin(id, origin string) bool {
 
 // A reward token is base64url of: when the variant was served, Unix milliseconds, 8 bytes,
 // big-endian; the first 16 bytes of an HMAC-SHA-256 of optimization, time and visitor under
-// the cluster's secret; the visitor.
+// the tenant's pepper, which moves with it; the visitor.
 const (
 	tokenTime = 8
 	tokenMAC  = 16

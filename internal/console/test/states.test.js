@@ -847,3 +847,10 @@ state("a model that is restored to before its training is not fine", async ({ ap
   await click("Restore version 1");
   await says("", /Cards is untrained again/);
 });
+
+state("an offer without answers has no rate", async ({ api, says }) => {
+  const m = await api("POST", "v1/algorithm-models", { key: "m", name: "M", modelType: "contextual_bandit", learningConfig: { reward: { silence: "ignore" } } });
+  await api("POST", "v1/algorithm-models/m/score-offer-set", { customerId: "c", offers: [{ id: "loan" }, { id: "pen" }] });
+  while (!(await api("GET", `v1/algorithm-models/${m.id}/monitoring`)).bandit.arms.length);
+  assert.doesNotMatch(await says(`models/${m.id}`, /What it has seen[^]*pen\t.*\tno answers yet/), /Chance to be best/);
+});

@@ -530,3 +530,10 @@ test("the mark of an offer is an average, also next to a channel without a yes",
   all.ofChannels = all.channels.map((c) => ({ total: c, days: [c], channels: [c], data: data.filter((o) => o.channelId === c.channelId), pagination: {} }));
   assert.ok(Math.abs(baseline(all).mark(data[0]) - 0.2) < 0.01, String(baseline(all).mark(data[0])));
 });
+
+test("an offer does not win because a robot sees a better one", () => {
+  const report = tenant(generator(7), (id) => ({ web: { A: [388, 0.077], B: [100, 0.2], C: [100, 0.1] }[id] })), all = report(7);
+  assert.equal(leader(all, report(2)).winner.offerId, "B");
+  all.data.find((o) => o.offerId === "A").designEffect = 1500;
+  assert.equal(leader(all, report(2)).rival.offerId, "A");
+});

@@ -1,5 +1,5 @@
 // Is this model good, and why does it score as it does?
-import { h } from "preact";
+import { Fragment, h } from "preact";
 import { useState } from "preact/hooks";
 import { due, phase, snoozed, Snooze, told } from "./alerts";
 import { call, refresh, useGet } from "./api";
@@ -125,24 +125,26 @@ const OfferHead = ({ id, name }: { id: string; name: string }) => <th scope="row
 
 /** The arms of a bandit: what it believes of each, and how often it shows them. */
 function Arms({ bandit, contextual }: { bandit: any; contextual: boolean }) {
-  const max = niceMax(Math.max(...bandit.arms.map((a: any) => a.upper), 0));
+  const max = niceMax(Math.max(...bandit.arms.map((a: any) => (a.evidence > 0 ? a.upper : 0)), 0));
   const v = bandit.verdict, name = useOfferNames();
   return (
     <section>
-      <h2>What it believes <small>{v && bandit.arms.length ? `${name(v.offerId)} ${because[v.because]}` : "of each offer"}</small></h2>
+      <h2>{contextual ? "What it has seen" : "What it believes"} <small>{v && bandit.arms.length ? `${name(v.offerId)} ${because[v.because]}` : "of each offer"}</small></h2>
       {!bandit.arms.length ? <p class="quiet">It has decided nothing this week.</p> : <Scroll label="Offers">
         <table>
-          <thead><tr><th scope="col">Offer</th><th scope="col" class="n">Shown</th><th scope="col" class="n">Accepted</th><th scope="col" class="chart"><span class="sr">Range</span><Scale max={max} /></th><th scope="col" class="n">Chance to be best</th></tr></thead>
+          <thead><tr><th scope="col">Offer</th><th scope="col" class="n">Shown</th><th scope="col" class="n">Accepted</th><th scope="col" class="chart"><span class="sr">Range</span><Scale max={max} /></th>{!contextual && <th scope="col" class="n">Chance to be best</th>}</tr></thead>
           <tbody>{bandit.arms.map((a: any) => (
             <tr>
-              <OfferHead id={a.offerId} name={name(a.offerId)} /><td class="n">{pct(a.share)}</td><td class="n strong">{pct(a.rate)}</td>
-              <td class="chart"><Interval value={a.rate} lower={a.lower} upper={a.upper} max={max} tone={a.offerId === v?.offerId && v.converged ? "more" : ""} /><span class="sr">{pct(a.lower)} to {pct(a.upper)}</span></td>
-              <td class="n">{pct(a.probabilityBest)}</td>
+              <OfferHead id={a.offerId} name={name(a.offerId)} /><td class="n">{pct(a.share)}</td><td class="n strong">{a.evidence > 0 ? pct(a.rate) : "no answers yet"}</td>
+              <td class="chart">{a.evidence > 0 && <><Interval value={a.rate} lower={a.lower} upper={a.upper} max={max} tone={a.offerId === v?.offerId && v.converged ? "more" : ""} /><span class="sr">{pct(a.lower)} to {pct(a.upper)}</span></>}</td>
+              {!contextual && <td class="n">{a.evidence > 0 ? pct(a.probabilityBest) : "–"}</td>}
             </tr>
           ))}</tbody>
         </table>
       </Scroll>}
-      {bandit.arms.length > 1 && <p class="quiet">Best means accepted most, by all who got it, not only this week. The bandit may rightly show another offer: one that is worth more{contextual && ", or that suits the customer better"}.</p>}
+      {bandit.arms.length > 1 && <p class="quiet">{contextual
+        ? "Accepted is by all who got the offer, not only this week. Each offer goes to the customers that it suits, so these shares do not say which is best."
+        : "Best means accepted most, by all who got it, not only this week. The bandit may rightly show another offer: one that is worth more."}</p>}
     </section>
   );
 }

@@ -452,6 +452,9 @@ export function answersOnly(offer: Offer, all: Week<Offer>): boolean {
   return unanswered(offer) < 0.05 && all.data.some((o) => unanswered(o) > 0.3 && (!own.length || main(o).some((id) => own.includes(id))));
 }
 
+/** Whether a few customers, or a robot, have so many of an offer's contacts that its share says little. */
+export const crowdedOut = (o: Count): boolean => (o.designEffect ?? 1) > Math.max(10, contacts(o) / 200);
+
 /** Whether an offer has fallen in the days of a report, and is not surely above the average in them. */
 function overtaken(offer: Offer, turn: Week<Offer>): boolean {
   const now = turn.data.find((o) => o.offerId === offer.offerId), z = together(turn.pagination.total), pair = now && moved(now, z);
@@ -486,7 +489,9 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
   // A sale lifts all offers, so it does not count if the winner was surely better then too.
   const behind = (of: ByChannel, then: ByChannel) => { const pair = alike(of, then); return !!pair && share(pair[0]) < share(pair[1]) && differ(...pair); };
   const didBetter = (o: T) => before(o).some((of, i) => beats(of) && !behind(of, before(winner)[i]));
-  const rival = ranked.find((o) => o !== winner && (doubted(o) ? ahead(o) || beats(o) || didBetter(o) : (ahead(o) && o.positives >= winner.positives) || elsewhere(o)));
+  // A robot that never says yes puts an offer behind, and lowers the average too.
+  const hidden = (o: T) => crowdedOut(o) && o.designEffect! > 3 * (winner.designEffect ?? 1) && interval(o, z)[1] > share(winner);
+  const rival = ranked.find((o) => o !== winner && (hidden(o) || (doubted(o) ? ahead(o) || beats(o) || didBetter(o) : (ahead(o) && o.positives >= winner.positives) || elsewhere(o))));
   if (rival) return { rival };
   // Doubts and outages move an offer's share by some factor. All offers may have them, so the winner's are taken out as well.
   const corrections = [

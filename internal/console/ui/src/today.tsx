@@ -7,7 +7,7 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points, typed } from "./format";
 import { AmountInput, Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { age, alike, answersOnly, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, deferred, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, outage, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
+import { age, alike, answersOnly, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, crowdedOut, deferred, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, outage, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, latest, mostResults, openTest, resultsOf, resultsOfOptimization, unused, type Conclusion } from "./verdict";
 
@@ -285,6 +285,7 @@ function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   if (o.positives / (n + deferred(o)) < o.ciLower && deferred(o)) return `may be too high: ${num(deferred(o))} more customers said neither yes nor no`;
   if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";
   if (d && (o.positives + d.uncountedPositives) / (n - d.repeatedImpressions) > o.ciUpper) return d.uncountedPositives * n > d.repeatedImpressions * o.positives ? "may be too low: yeses after another answer are not counted" : "may be too low: impressions repeat";
+  if (crowdedOut(o)) return "unsure: a few customers, or a robot, have many of its contacts";
   const young = age(o, all);
   if (young) return `new since ${day(all.days[young - 1].date)}, answers may still come`;
   const is = tone(o, all, mean), part = contacts(o) / contacts(all.total), fair = 1 / all.pagination.total;

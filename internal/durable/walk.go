@@ -34,9 +34,11 @@ func (w *walker) walk(root string) error {
 		}
 		return w.visit(root, nil, err)
 	}
-	if w.overlaps(root) {
+	own := resolved(root)
+	if w.overlaps(own) {
 		return nil
 	}
+	w.roots = append(w.roots, own)
 	if !info.IsDir() {
 		return w.visit(root, fs.FileInfoToDirEntry(info), nil)
 	}
@@ -47,19 +49,25 @@ func (w *walker) walk(root string) error {
 			return w.walk(path)
 		case d.IsDir() && d.Name() == LostAndFound:
 			return filepath.SkipDir
+		case own != w.roots[0] && path != root+separator && slices.Contains(w.roots, resolved(path)): // an earlier link led to it
+			if d.IsDir() {
+				return filepath.SkipDir
+			}
+			return nil
 		}
 		return w.visit(path, d, err)
 	})
 }
 
-// overlaps reports whether a path is in an earlier root, or has one in it. If not, it becomes a root.
+// overlaps reports whether a resolved path is in an earlier root, or has the first one in it.
 func (w *walker) overlaps(path string) bool {
+	return slices.ContainsFunc(w.roots, func(r string) bool { return strings.HasPrefix(path, r) }) ||
+		len(w.roots) > 0 && strings.HasPrefix(w.roots[0], path)
+}
+
+// resolved returns a path in the form of walker.roots.
+func resolved(path string) string {
 	abs, _ := filepath.Abs(path)
-	resolved, _ := filepath.EvalSymlinks(abs) // what has just gone is reported by the walk
-	own := strings.TrimSuffix(cmp.Or(resolved, path), separator) + separator
-	if slices.ContainsFunc(w.roots, func(r string) bool { return strings.HasPrefix(own, r) || strings.HasPrefix(r, own) }) {
-		return true
-	}
-	w.roots = append(w.roots, own)
-	return false
+	target, _ := filepath.EvalSymlinks(abs) // what has just gone is reported by the walk
+	return strings.TrimSuffix(cmp.Or(target, path), separator) + separator
 }

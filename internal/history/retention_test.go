@@ -141,6 +141,20 @@ func TestCorruptRowIsNamed(t *testing.T) {
 	}
 }
 
+// The index jumps at a restore, so it says nothing of how many rows follow it.
+func TestBefore(t *testing.T) {
+	s := openStore(t, testOptions())
+	for _, index := range []uint64{3, 5, 9, 1 << 40} {
+		apply(t, s, index, entry{ops: []op{record(1, "anna", "loan", decision.Positive, 1)}})
+	}
+	for n := 1; n <= 5; n++ {
+		after, err := s.Before(1, n)
+		if got := len(scanAll(t, s, 1, after, s.Applied())); err != nil || got != min(n, 4) {
+			t.Errorf("the last %d rows: got %d, %v", n, got, err)
+		}
+	}
+}
+
 func TestScanEnds(t *testing.T) {
 	s := openStore(t, testOptions())
 	for i := range uint64(3 * checkEvery) {

@@ -40,6 +40,22 @@ func (s *Store) ScanFrom(ctx context.Context, tenant uint32, after, upTo uint64,
 	return err
 }
 
+// Before returns the log index after which a tenant has its last n rows, and the others of their
+// entries. It is 0 if there are fewer. Erased rows count until a compaction drops them.
+func (s *Store) Before(tenant uint32, n int) (index uint64, err error) {
+	v, err := s.OpenScan(tenant, 0, s.Applied())
+	if err != nil {
+		return 0, err
+	}
+	for ok := v.it != nil && v.it.Last(); ok; ok = v.it.Prev() {
+		if n--; n == 0 {
+			id, err := keyID(v.it.Key(), rowKeySize)
+			return id.Index - 1, errors.Join(err, v.Close())
+		}
+	}
+	return 0, v.Close()
+}
+
 // ScanView is a part of a tenant's interactions as it was when OpenScan made
 // it, whatever is recorded or dropped later. It is for one goroutine.
 type ScanView struct {

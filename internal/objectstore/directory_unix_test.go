@@ -43,3 +43,14 @@ func TestAFolderThatWasMovedToAnotherDisk(t *testing.T) {
 		t.Errorf("got %v, want an error: a folder is out of reach", all)
 	}
 }
+
+func TestALinkIntoALinkedFolder(t *testing.T) {
+	d, disk := directory{root: t.TempDir(), existed: new(atomic.Bool)}, t.TempDir()
+	if err := errors.Join(os.Symlink(disk, d.path("b")), os.Symlink(filepath.Join(disk, "sub"), d.path("a")),
+		d.Put(t.Context(), "b/x", strings.NewReader("x"), 1, false), d.Put(t.Context(), "b/sub/y", strings.NewReader("y"), 1, false)); err != nil {
+		t.Fatal(err)
+	}
+	if all, err := d.List(t.Context(), ""); err != nil || len(all) != 2 {
+		t.Errorf("got %v, %v; want both objects, each once", all, err)
+	}
+}

@@ -338,6 +338,7 @@ func (s *State) Adopt(from *State, id string, m catalogue.Move) catalogue.Tenant
 // of all tenants, and no other cluster adopts them.
 func (s *State) Only(id string) {
 	s.Erasures = &erasure.List{}
+	s.Answers.DropTenant(0) // the operator's, which name other tenants
 	for i, p := range s.Own {
 		if _, is := p.(*lake.Lake); is {
 			s.Own[i] = lake.New()

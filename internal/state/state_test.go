@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/idempotency"
 	"github.com/praetor-engine/praetor/internal/monitor"
 )
 
@@ -47,6 +48,8 @@ func TestAnExportHasNoErasedCustomers(t *testing.T) {
 	if err := s.Own[1].Restore(`{"id":"lake","sequence":1,"removals":[{"sequence":1,"tenantId":"stays","customerId":"ann@example.com"}]}`); err != nil {
 		t.Fatal(err)
 	}
+	s.Answers.Limit(1 << 20)
+	s.Answers.Add(&idempotency.Answer{Body: []byte(`{"name":"ann@example.com"}`)})
 	s.Only("moves")
 	for _, p := range s.Capture() {
 		var form strings.Builder

@@ -427,17 +427,17 @@ func (j *Job) Report(done float64) {
 }
 
 func (j *Job) finish() {
+	status := JobSucceeded
 	if errors.Is(j.Err, context.Canceled) {
 		j.Err = &decision.Error{Kind: decision.KindConflict, Reason: "cancelled", Msg: "the training was cancelled", Err: j.Err}
-		j.set(JobCancelled)
+		status = JobCancelled
 	} else if j.Err != nil {
-		j.set(JobFailed)
+		status = JobFailed
 	} else {
 		j.Report(1)
-		j.set(JobSucceeded)
 	}
 	j.mu.Lock()
-	j.finished = decision.TimeOf(time.Now())
+	j.status, j.finished = status, decision.TimeOf(time.Now()) // together: a poll reads the result by them
 	j.mu.Unlock()
 	close(j.Done)
 }

@@ -75,7 +75,7 @@ const (
 // it is time to look.
 func (n *OfferNames) Note(req *scoring.Request) {
 	last := n.looked.Load()
-	if req.Offers[0].Name == "" || int64(req.At)-last < namesLookEvery || !n.looked.CompareAndSwap(last, int64(req.At)) {
+	if req.Offers[0].Name == "" || max(int64(req.At)-last, last-int64(req.At)) < namesLookEvery || !n.looked.CompareAndSwap(last, int64(req.At)) {
 		return
 	}
 	if !n.Machine.TryRLock() { // a score waits for nothing

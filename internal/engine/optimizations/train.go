@@ -245,7 +245,7 @@ func (r *Trainer) writeOf(rt *machine.Optimization) core.Write {
 // due reports whether an optimization's model is to be trained now.
 func (r *Trainer) due(rt *machine.Optimization, d *machine.OptimizationDetail, now time.Time) bool {
 	auto, p := d.AutoTrain, rt.Actor.Published()
-	underWay := d.Model.Run != 0 && decision.TimeOf(now)-d.Model.RunAt < optimization.TrainingLease
+	underWay := d.Model.Run != 0 && (d.Model.Node == r.optimizations.NodeID || decision.TimeOf(now)-d.Model.RunAt < optimization.TrainingLease)
 	if auto == nil || d.Status != optimization.Live || d.Model.Status == optimization.ModelArchived || underWay || p.Fault != nil {
 		return false
 	}

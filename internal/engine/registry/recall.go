@@ -49,7 +49,9 @@ func (s *Registry) recall(ctx context.Context, h *command.Header, c *command.Cre
 	through := s.Machine.History.Applied()
 	src := &core.Source{Machine: s.Machine, TenantID: tenant, Ordinal: t.Ordinal, ModelID: c.ID, Spec: &spec, Through: through, Absent: s.Absent(), AnyOrder: true}
 	if recorded > maxRecalled {
-		src.After = through - uint64(float64(through)*maxRecalled/float64(recorded))
+		if src.After, err = s.Machine.History.Before(t.Ordinal, maxRecalled); err != nil {
+			return err
+		}
 	}
 	current := s.Level() >= command.LevelEvidence
 	if current { // of open decisions the history has the successes alone

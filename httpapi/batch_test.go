@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
 func TestBatch(t *testing.T) {
@@ -134,5 +136,21 @@ func TestNDJSONEndsWithItsKeyAndItsModel(t *testing.T) {
 			t.Fatalf("%s: the stream went on", name)
 		}
 		c.wantLine("0\r\n")
+	}
+}
+
+// Requests of all tenants reuse an Answer, and the decision log takes the experiment from it.
+func TestABatchIsInNoExperiment(t *testing.T) {
+	a := startAPI(t)
+	id := a.create(fmt.Sprintf(scorecardBody, "card"))
+	p, _ := a.engine.Access.Authenticate([]byte(a.viewer))
+	batch, err := a.engine.ScoreBatch(p.TenantID, id, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer := scoring.Answer{Variant: "earlier", ExperimentID: "exp_1"}
+	batch.Score(t.Context(), &scoring.Request{}, &answer)
+	if answer.Variant != "" || answer.ExperimentID != "" {
+		t.Errorf("got variant %q of %q, want none", answer.Variant, answer.ExperimentID)
 	}
 }

@@ -143,6 +143,7 @@ func (s *Service) Batch(tenant, modelID string, served bool) (Batch, error) {
 // Score scores one row like Service.Score, whatever model the request names.
 func (b *Batch) Score(ctx context.Context, req *Request, a *Answer) {
 	a.Model, a.target = b.model.Model, target{Model: b.model}
+	a.Variant, a.ExperimentID = "", "" // of the request that had the answer before
 	b.steps += b.model.scoreCost(req)
 	b.service.answer(ctx, decisionlog.RouteBatch, b.served, req, a)
 }

@@ -154,3 +154,13 @@ func TestABatchIsInNoExperiment(t *testing.T) {
 		t.Errorf("got variant %q of %q, want none", answer.Variant, answer.ExperimentID)
 	}
 }
+
+func TestNDJSONGoesOnAfterAnEmptyLine(t *testing.T) {
+	a := startAPI(t)
+	id := a.create(fmt.Sprintf(scorecardBody, "card"))
+	got := a.raw(fmt.Sprintf("POST /api/v1/algorithm-models/%s/score-batch HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\n", id, a.viewer, mediaNDJSON) +
+		"Connection: close\r\nTransfer-Encoding: chunked\r\n\r\n3\r\n{}\n\r\n1\r\n\n\r\n3\r\n{}\n\r\n0\r\n\r\n")
+	if !strings.Contains(got, `{"index":1,"score":`) {
+		t.Errorf("got %q, want two results", got)
+	}
+}

@@ -234,7 +234,7 @@ func (b *batchStream) Read(p []byte) (n int, err error) {
 		b.out = b.rq.out[:0]
 		for {
 			b.line()
-			if b.ended || len(b.out) >= flushBytes || b.lines.Buffered() == 0 {
+			if b.ended || len(b.out) >= flushBytes || len(b.out) > 0 && b.lines.Buffered() == 0 {
 				break
 			}
 		}

@@ -122,13 +122,13 @@ const maxEventLine = 16 << 20
 func (s *eventStream) read(body io.Reader, yield func(api.Event, error) bool) (again bool, err error) {
 	lines := bufio.NewScanner(body)
 	lines.Buffer(make([]byte, 0, 64<<10), maxEventLine)
-	kind, data := "", ""
+	id, kind, data := s.last, "", ""
 	for lines.Scan() {
 		name, value, _ := strings.Cut(lines.Text(), ":")
 		value = strings.TrimPrefix(value, " ")
 		switch name {
 		case "id":
-			s.last = value
+			id = value
 		case "event":
 			kind = value
 		case "data":
@@ -138,7 +138,11 @@ func (s *eventStream) read(body io.Reader, yield func(api.Event, error) bool) (a
 				s.retry = time.Duration(ms) * time.Millisecond
 			}
 		}
-		if lines.Text() != "" || data == "" {
+		if lines.Text() != "" {
+			continue
+		}
+		s.last = id // not earlier: an event that is cut off must come again
+		if data == "" {
 			continue
 		}
 		e := api.Event{ID: s.last, Type: EventReset, Data: json.RawMessage(strings.TrimSuffix(data, "\n"))}

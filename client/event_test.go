@@ -50,7 +50,7 @@ func TestStreamEventsGoesOn(t *testing.T) {
 	if want := []string{"model.reset evt_1", "reset evt_3", "model.reset evt_4"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if want := []string{"model.* ", "model.* evt_2", "model.* evt_2", "model.* evt_5"}; !slices.Equal(asked, want) {
+	if want := []string{"model.* ", "model.* evt_2", "model.* evt_2", "model.* evt_4"}; !slices.Equal(asked, want) {
 		t.Errorf("asked %q, want %q", asked, want)
 	}
 	var refused *Error

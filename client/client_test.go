@@ -987,3 +987,18 @@ func TestOutcomesUnderTheCallersKey(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// An event's own key wins over the request's, so a random one would count a repeated call twice.
+func TestEventsUseTheKeyOfTheCall(t *testing.T) {
+	c, asked := serve(t, answer{status: 200, body: `{}`})
+	_, first := c.RecordExposures(t.Context(), []api.Exposure{{AnonymousID: "v"}}, IdempotencyKey("own"))
+	_, second := c.RecordRewards(t.Context(), []api.Reward{{AnonymousID: "v"}}, IdempotencyKey("own"))
+	if err := errors.Join(first, second); err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range *asked {
+		if key := r.header.Get("Idempotency-Key"); key != "own" || strings.Contains(r.body, "idempotency_key") {
+			t.Errorf("got the key %q with %s, want only the key of the call", key, r.body)
+		}
+	}
+}

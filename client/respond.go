@@ -27,10 +27,7 @@ func (c *Client) Respond(ctx context.Context, o api.Outcome, opts ...Option) (ap
 // RespondBulk records 1 to 1000 outcomes in their order, each by itself: what failed is
 // in the result's errors, also when all of them did.
 func (c *Client) RespondBulk(ctx context.Context, outcomes []api.Outcome, opts ...Option) (api.BulkRecorded, error) {
-	keyed := hasKey(opts) // the engine derives the outcomes' keys from it
-	if !keyed {
-		outcomes, keyed = withKeys(c, outcomes, func(o *api.Outcome) *string { return &o.IdempotencyKey })
-	}
+	outcomes, keyed := withKeys(c, outcomes, opts, func(o *api.Outcome) *string { return &o.IdempotencyKey })
 	body := struct {
 		Outcomes []api.Outcome `json:"outcomes"`
 	}{outcomes}
@@ -80,7 +77,10 @@ func (c *conn) key(key *string) {
 }
 
 // withKeys returns writes with their idempotency keys, and whether all have one.
-func withKeys[W any](c *Client, writes []W, keyOf func(*W) *string) (all []W, keyed bool) {
+func withKeys[W any](c *Client, writes []W, opts []Option, keyOf func(*W) *string) (all []W, keyed bool) {
+	if hasKey(opts) { // the engine derives their keys from it
+		return writes, true
+	}
 	all, keyed = slices.Clone(writes), true
 	for i := range all {
 		key := keyOf(&all[i])

@@ -96,13 +96,13 @@ func (c *Client) BestVariant(ctx context.Context, id string, r api.ServeRequest,
 // RecordExposures records at most 500 exposures that happened elsewhere. Editors
 // only.
 func (c *Client) RecordExposures(ctx context.Context, events []api.Exposure, opts ...Option) (out api.Ingested, err error) {
-	events, keyed := withKeys(c, events, func(e *api.Exposure) *string { return &e.IdempotencyKey })
+	events, keyed := withKeys(c, events, opts, func(e *api.Exposure) *string { return &e.IdempotencyKey })
 	return ingest(ctx, c, "exposures", events, keyed, opts)
 }
 
 // RecordRewards records at most 500 rewards; see RecordExposures.
 func (c *Client) RecordRewards(ctx context.Context, events []api.Reward, opts ...Option) (out api.Ingested, err error) {
-	events, keyed := withKeys(c, events, func(e *api.Reward) *string { return &e.IdempotencyKey })
+	events, keyed := withKeys(c, events, opts, func(e *api.Reward) *string { return &e.IdempotencyKey })
 	return ingest(ctx, c, "rewards", events, keyed, opts)
 }
 

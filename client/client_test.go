@@ -1002,3 +1002,13 @@ func TestEventsUseTheKeyOfTheCall(t *testing.T) {
 		}
 	}
 }
+
+func TestBestVariantKeepsADryRun(t *testing.T) {
+	c, asked := serve(t, answer{status: 200, body: `{}`})
+	if _, err := c.BestVariant(t.Context(), "o1", api.ServeRequest{AnonymousID: "v", DryRun: true}); err != nil {
+		t.Fatal(err)
+	}
+	if r := (*asked)[0]; r.uri != "/api/v2/optimizations/o1/serve" || !strings.Contains(r.body, `"dry_run":true`) {
+		t.Errorf("got %s with %s, want a dry run", r.uri, r.body)
+	}
+}

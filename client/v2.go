@@ -85,6 +85,9 @@ func (c *Client) Serve(ctx context.Context, id string, r api.ServeRequest, opts 
 
 // BestVariant is Serve with the optimization in the body.
 func (c *Client) BestVariant(ctx context.Context, id string, r api.ServeRequest, opts ...Option) (api.Served, error) {
+	if r.DryRun { // best-variant has none
+		return c.Serve(ctx, id, r, opts...)
+	}
 	body := struct {
 		OptimizationID string         `json:"optimization_id"`
 		AnonymousID    string         `json:"anonymous_id"`

@@ -38,7 +38,7 @@ type Delivery struct {
 type WebhookFields struct {
 	URL         *string  `json:"url,omitempty"`
 	Description *string  `json:"description,omitempty"`
-	EventTypes  []string `json:"eventTypes,omitempty"`
+	EventTypes  []string `json:"eventTypes,omitzero"`
 	Enabled     *bool    `json:"enabled,omitempty"`
 }
 

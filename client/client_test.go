@@ -1012,3 +1012,13 @@ func TestBestVariantKeepsADryRun(t *testing.T) {
 		t.Errorf("got %s with %s, want a dry run", r.uri, r.body)
 	}
 }
+
+func TestAWebhookCanGetAllTypesAgain(t *testing.T) {
+	c, asked := serve(t, answer{status: 200, body: `{}`})
+	if _, err := c.Webhooks.Update(t.Context(), "wh_1", api.WebhookFields{EventTypes: []string{}}); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := (*asked)[0].body, `{"eventTypes":[]}`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -41,12 +41,16 @@ func StartDemo(ctx context.Context) (url, key string, stop func() error, err err
 	return a.URL(), a.DevKey, stop, nil
 }
 
-// defaults returns the settings that a serve without flags has.
+// defaults returns the settings that a serve without flags has. It ignores the environment, which
+// may name the lake, the backups and the peers of a real node.
 func defaults() (app.Config, error) {
 	var line struct{ app.Config }
 	parser, err := kong.New(&line, kong.Exit(func(int) {}))
 	if err != nil {
 		return line.Config, err
+	}
+	for _, f := range parser.Model.Flags {
+		f.Envs, f.Tag.Envs = nil, nil
 	}
 	_, err = parser.Parse(nil)
 	return line.Config, err

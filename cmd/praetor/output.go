@@ -25,11 +25,13 @@ func printJSON(w io.Writer, v any) error {
 // replaceFile writes a file whole or not at all: a part looks like the whole, and an older file of
 // that name may be the only copy. A device, a pipe or a link is written as it is.
 func replaceFile(path string, write func(io.Writer) error) error {
-	part := path + ".part"
+	part, mode := path+".part", os.FileMode(0o666)
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		part = path
+	} else if err == nil {
+		mode = info.Mode().Perm()
 	}
-	f, err := os.Create(part)
+	f, err := os.OpenFile(part, os.O_RDWR|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return err
 	}

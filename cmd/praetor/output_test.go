@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -35,5 +36,22 @@ func TestATableHasOneLineForEachRow(t *testing.T) {
 	}
 	if got, want := out.String(), "NODE  STATE\nn1    refused; no route\nn2    healthy\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAReplacedFileStaysPrivate(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "outcomes")
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := replaceFile(path, func(io.Writer) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Mode() != 0o600 {
+		t.Errorf("got %v, want it for its owner alone", info.Mode())
 	}
 }

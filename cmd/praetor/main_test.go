@@ -653,3 +653,19 @@ func TestAFailedWarehouseTestPrintsJSONAndFails(t *testing.T) {
 		t.Errorf("got exit code %d, %s%s, want JSON and a failure", code, out, errs)
 	}
 }
+
+func TestAFailedWaitNamesItsJob(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.URL.Path, "/jobs/") {
+			w.WriteHeader(http.StatusInternalServerError)
+			return
+		}
+		fmt.Fprint(w, `{"id":"model_1","jobId":"job_7"}`)
+	}))
+	defer s.Close()
+	var out bytes.Buffer
+	run(t.Context(), []string{"models", "train", "cards", "--url", s.URL, "--key", "k"}, &environment{out: &out, err: &out})
+	if !strings.Contains(out.String(), "waiting for job job_7,") {
+		t.Errorf("got %q, want the job's id", &out)
+	}
+}

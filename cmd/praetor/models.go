@@ -197,8 +197,9 @@ func (c *modelsTrain) Run(ctx context.Context, call limited, env *environment, e
 	if c.Detach {
 		return c.printJob(env, &job)
 	}
-	if job, err = engine.Jobs.Wait(ctx, job.ID, pollInterval, nil); err != nil {
-		return fmt.Errorf("waiting for job %s, which goes on: %w", job.ID, err)
+	id := job.ID
+	if job, err = engine.Jobs.Wait(ctx, id, pollInterval, nil); err != nil {
+		return fmt.Errorf("waiting for job %s, which goes on: %w", id, err)
 	}
 	if job.Error != nil {
 		return fmt.Errorf("training %s: %s", m.Key, job.Error.Message)

@@ -130,7 +130,7 @@ func (rq *request) scorePart(r *batchRun, hasTurn bool) {
 		r.count++
 		// What the row took is free for the next one.
 		rq.rows, rq.names = rq.rows[:0], rq.names[:0]
-		rq.FreeTexts()
+		rq.DropTexts()
 		if r.refusal == nil && r.batch.EndPart() {
 			return
 		}

@@ -47,9 +47,6 @@ func (c *Cursor) Since(offset int) []byte {
 	return c.b[offset:end]
 }
 
-// FreeTexts uses the memory of the strings that were read so far again.
-func (c *Cursor) FreeTexts() { c.unquote = c.unquote[:0] }
-
 // TextBytes returns how much memory the cursor has for strings.
 func (c *Cursor) TextBytes() int { return cap(c.unquote) }
 

@@ -93,7 +93,7 @@ type Ranking struct {
 	ModelKey   string       `json:"modelKey"`
 	ModelType  string       `json:"modelType"`
 	CustomerID string       `json:"customerId"`
-	DecisionID string       `json:"decisionId"` // the request's, or that of a logged decision
+	DecisionID string       `json:"decisionId"` // the request's, else a new one; empty in a dry run
 	Count      int          `json:"count"`
 	Scores     []OfferScore `json:"scores"`
 	// Undistinguished: no input of the model tells the offers apart.

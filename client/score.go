@@ -35,7 +35,7 @@ func (c *conn) rankAt(ctx context.Context, path string, set api.OfferSet, opts [
 }
 
 // ScoreBatch scores up to 10 000 rows, within the server's limit of a body (by
-// default 1 MiB).
+// default 8 MiB).
 func (c *Client) ScoreBatch(ctx context.Context, modelID string, rows []api.ScoreRequest, opts ...Option) (api.BatchResult, error) {
 	body := struct {
 		Rows []api.ScoreRequest `json:"rows"`

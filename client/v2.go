@@ -96,8 +96,8 @@ func (c *Client) BestVariant(ctx context.Context, id string, r api.ServeRequest,
 	return result[api.Served](ctx, c, call{method: http.MethodPost, path: optimizationsPath + "/best-variant", body: body, once: true}, opts)
 }
 
-// RecordExposures records at most 500 exposures that happened elsewhere. Editors
-// only.
+// RecordExposures records at most 500 exposures that happened elsewhere. Services and
+// editors only.
 func (c *Client) RecordExposures(ctx context.Context, events []api.Exposure, opts ...Option) (out api.Ingested, err error) {
 	events, keyed := withKeys(c, events, opts, func(e *api.Exposure) *string { return &e.IdempotencyKey })
 	return ingest(ctx, c, "exposures", events, keyed, opts)

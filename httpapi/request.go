@@ -49,7 +49,7 @@ type request struct {
 	ifNoneMatch    string // of a bulk evaluation
 
 	decoder
-	mem    []byte // of id, params and idempotency key
+	mem    []byte // of id and about
 	buffer []byte // of body
 
 	results []byte // of a batch, until the head of its answer is known
@@ -205,7 +205,7 @@ func visibleASCII(b []byte) bool {
 }
 
 // param returns a parameter of the path in memory of its own, as a write needs
-// it; a read may use params.
+// it; a read may use about.
 func (rq *request) param() string { return strings.Clone(rq.about) }
 
 // tenant is the tenant whose objects the request is about.

@@ -58,7 +58,7 @@ type route struct {
 	metrics      *routeMetrics
 }
 
-// bind checks the table and completes it.
+// bindRoutes checks the table and completes it.
 func bindRoutes(routes []*route, m *metrics) error {
 	met := make(map[string]bool)
 	for _, rt := range routes {

@@ -29,7 +29,7 @@ type replyStream interface {
 }
 
 // serve returns what answers the route's requests. param is the raw value of the
-// path's parameter; empty: the router has it.
+// path's parameter; empty: it has none.
 func (s *Server) serve(rt *route) func(ctx *fasthttp.RequestCtx, param string) {
 	return func(ctx *fasthttp.RequestCtx, param string) {
 		start := ctx.Time()

@@ -5954,6 +5954,13 @@ components:
         auc: {type: number, format: double, description: "of the bins' propensities, ordered by one half of the rows and measured on the other, both ways"}
         ofOffer: {type: boolean, description: "it is the offer's id or category, or an attribute of the offer in most rows. The model chooses the offers, so its psi opens no alert; absent: false"}
         aucWithinOffers: {type: number, format: double, description: "with several offers: the mean AUC in the rows of each of the 50 most frequent ones. It sees an input that speaks for one offer and against another; auc does not"}
+        strongestOffer:
+          type: object
+          description: the offer in whose rows the AUC is most above chance; absent if it is within four standard errors of 0.5 for all
+          required: [offerId, auc]
+          properties:
+            offerId: {type: string}
+            auc: {type: number, format: double}
         rankAuc: {type: number, format: double, description: "of a number's values: above 0.5 high values go with positive outcomes"}
         samples: {type: integer, format: int64, description: rows that have a value}
         missingRate: {type: number, format: double}

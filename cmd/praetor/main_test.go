@@ -574,7 +574,10 @@ func TestImportOutcomes(t *testing.T) {
 		fmt.Fprint(w, <-answers)
 	}))
 	defer f.Close()
-	code, out, errs := command(t, "outcomes import testdata/july.ndjson --key prk_test --url "+f.URL)
+	if code, _, errs := command(t, "outcomes import testdata/july.ndjson --key prk_test --url "+f.URL); code == 0 || !strings.Contains(errs, "import july exists") {
+		t.Fatalf("a name that an import has: code %d, %q", code, errs)
+	}
+	code, out, errs := command(t, "outcomes import --import-id july testdata/july.ndjson --key prk_test --url "+f.URL)
 	want := []string{"line 3: ", `"oferId"`, "line 4: outcome: unknown", "recorded 1 outcomes (0 were there already) as import july", "praetor outcomes undo july"}
 	for _, part := range want {
 		if !strings.Contains(out, part) {
@@ -584,7 +587,7 @@ func TestImportOutcomes(t *testing.T) {
 	if code == 0 || !strings.Contains(errs, "2 outcomes were refused") {
 		t.Errorf("code %d, %q, want that two were refused", code, errs)
 	}
-	if code, _, errs := command(t, "outcomes import testdata/july.ndjson --key prk_test --url "+f.URL); code == 0 || !strings.Contains(errs, "--import-id") {
+	if code, _, errs := command(t, "outcomes import testdata/july.ndjson --import-id july --key prk_test --url "+f.URL); code == 0 || !strings.Contains(errs, "another file was imported") {
 		t.Errorf("the name of another file: code %d, %q", code, errs)
 	}
 	if code, _, errs := command(t, "outcomes import - --key prk_test --url "+f.URL); code == 0 || !strings.Contains(errs, "--import-id") {

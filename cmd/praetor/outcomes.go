@@ -24,12 +24,13 @@ type outcomesCommands struct {
 type outcomesImport struct {
 	connection `embed:""`
 	File       string `arg:"" type:"existingfile" help:"One outcome on each line, as POST /api/v1/respond takes it; - is standard input."`
-	ImportID   string `placeholder:"NAME" help:"Name of the import, to undo it by; that of the file unless given."`
+	ImportID   string `placeholder:"NAME" help:"Name of the import, to undo it by; that of the file unless given. Needed to go on with an import that exists."`
 }
 
 // Run sends the file.
 func (c *outcomesImport) Run(ctx context.Context, env *environment) error {
-	if c.ImportID == "" {
+	unnamed := c.ImportID == ""
+	if unnamed {
 		if c.File == "-" {
 			return errors.New("--import-id: outcomes from standard input need a name to undo them by")
 		}
@@ -48,7 +49,7 @@ func (c *outcomesImport) Run(ctx context.Context, env *environment) error {
 		}
 		defer file.Close()
 	}
-	sum, err := importing.Import{ID: c.ImportID, Engine: engine, Within: c.within}.Send(ctx, file)
+	sum, err := importing.Import{ID: c.ImportID, New: unnamed, Engine: engine, Within: c.within}.Send(ctx, file)
 	if err != nil {
 		return err
 	}
@@ -68,8 +69,11 @@ func (c *outcomesImport) print(env *environment, sum *importing.Summary) error {
 	for _, e := range sum.Errors {
 		fmt.Fprintln(env.out, e)
 	}
-	_, err := fmt.Fprintf(env.out, "recorded %d outcomes (%d were there already) as import %s\nundo with: praetor outcomes undo %[3]s\n"+
-		"a sorted file misleads models that learn from each outcome, until: praetor models train KEY\n", sum.Recorded, sum.Duplicates, sum.ImportID)
+	_, err := fmt.Fprintf(env.out, "recorded %d outcomes (%d were there already) as import %s\n", sum.Recorded, sum.Duplicates, sum.ImportID)
+	if err == nil && sum.Recorded > 0 {
+		_, err = fmt.Fprintf(env.out, "undo with: praetor outcomes undo %s\n"+
+			"a sorted file misleads models that learn from each outcome, until: praetor models train KEY\n", sum.ImportID)
+	}
 	return err
 }
 

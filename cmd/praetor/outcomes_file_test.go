@@ -35,7 +35,7 @@ func imported(t *testing.T, content string) (sent []string, code int, says strin
 	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code, out, errs := command(t, "outcomes import "+file+" --key prk_test --url "+engine.URL)
+	code, out, errs := command(t, "outcomes import --import-id july "+file+" --key prk_test --url "+engine.URL)
 	engine.Close()
 	return sent, code, out + errs
 }

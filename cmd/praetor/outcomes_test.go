@@ -34,7 +34,7 @@ func TestImportWideOutcomes(t *testing.T) {
 	if err := os.WriteFile(file, []byte("\ufeff"+strings.Repeat(line, 400)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if code, out, errs := command(t, "outcomes import "+file+" --key prk_test --url "+f.URL); code != exitOK || !strings.Contains(out, "recorded 400 outcomes") {
+	if code, out, errs := command(t, "outcomes import --import-id july "+file+" --key prk_test --url "+f.URL); code != exitOK || !strings.Contains(out, "recorded 400 outcomes") {
 		t.Errorf("got exit code %d: %s%s", code, out, errs)
 	}
 }
@@ -78,7 +78,7 @@ func TestImportStopsWhenItsKeysAreEvicted(t *testing.T) {
 	if err := os.WriteFile(file, []byte(strings.Repeat(`{"customerId":"c","outcome":"accept"}`+"\n", 2)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code, out, errs := command(t, "outcomes import "+file+" --key prk_test --url "+f.URL)
+	code, out, errs := command(t, "outcomes import --import-id july "+file+" --key prk_test --url "+f.URL)
 	if code != exitFailed || batches.Load() != 1 || !strings.Contains(errs, "outcomes undo july") || strings.Contains(errs, "run it again") {
 		t.Errorf("got exit code %d after %d requests: %s%s", code, batches.Load(), out, errs)
 	}

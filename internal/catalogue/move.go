@@ -141,6 +141,9 @@ func (a Arrival) Shift(by decision.Time) {
 	}
 }
 
+// levelAdoptedSilence is the level from which noResponse takes the new place of its tenant, as it does in a restore.
+const levelAdoptedSilence = 26
+
 // Adopt takes a tenant of another catalogue, which is not used any more. Here it has the number
 // of the one that it takes the place of.
 func (c *Catalogue) Adopt(from *Catalogue, id string, m Move) Tenant {
@@ -153,6 +156,9 @@ func (c *Catalogue) Adopt(from *Catalogue, id string, m Move) Tenant {
 		t.Origin.Pepper = ""
 	}
 	t.Ordinal, t.sequence, t.Move = place.Ordinal, place.sequence, m
+	if c.settings.Level >= levelAdoptedSilence {
+		t.putOutcomeType(t.outcomeTypes[decision.NoResponse].OutcomeType, t.sequence)
+	}
 	c.sequence = max(c.sequence, from.sequence) // what is made next is newer than all of it
 	c.tenants[id] = t
 	return t.Tenant

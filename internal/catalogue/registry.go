@@ -55,7 +55,8 @@ func (c *Catalogue) Transition(tenantID, id string, tr *Transition, at decision.
 	var incumbent *ModelRecord
 	if tr.To == decision.RegistryChampion {
 		incumbent = t.models[f.champion]
-		done.Breaches = tr.Thresholds.Breaches(old.metricsWith(tr.Metrics), incumbent.bar(c.settings.Level))
+		_, given := tr.Metrics["logLoss"] // it may be of other rows than the stored rate
+		done.Breaches = tr.Thresholds.Breaches(old.metricsWith(tr.Metrics), incumbent.bar(c.settings.Level), !given && c.settings.Level >= guard.LevelRates)
 		if len(done.Breaches) > 0 && !tr.BypassGuard {
 			return done, guard.Refuse(done.Breaches)
 		}

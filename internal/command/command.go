@@ -99,7 +99,7 @@ const (
 // brings a kind of command, or a field of one, raises it, and tags the field with it, in
 // a new kind one that is always set: `since:"4"`. The log refuses what needs the new level
 // until every member has such a build.
-const Level = 25
+const Level = 26
 
 // LevelUncount is the level from which the interactions of an erased customer are not counted.
 const LevelUncount = 7
@@ -144,6 +144,9 @@ const LevelLateNumbers = 22
 
 // LevelCrossHash is the level from which new states of linear models have encode.ProductHash.
 const LevelCrossHash = 25
+
+// LevelBegan is the level of InstallTraining.Began.
+const LevelBegan = 26
 
 // LevelSizedUndo is the level from which an undo reads only so many bytes in one entry.
 const LevelSizedUndo = 21
@@ -294,6 +297,8 @@ type RevokeKey struct {
 type EraseCustomer struct {
 	CustomerID string `json:"customerId"`
 	Pseudonym  string `json:"pseudonym"`
+	// SharesHash: the history has rows of another id with the same hash.
+	SharesHash bool `json:"sharesHash,omitempty" since:"26"`
 }
 
 // UndoImport takes back some outcomes of an import, those recorded first.
@@ -401,6 +406,8 @@ type InstallTraining struct {
 	State       []byte          `json:"state,omitempty"` // nil: the state stays
 	Metrics     json.RawMessage `json:"metrics"`
 	SampleCount int             `json:"sampleCount"`
+	// Began is the log index at the training's start. The result is discarded if an import was undone since.
+	Began uint64 `json:"began,omitempty" since:"26"`
 }
 
 // UpgradeModel makes a model of another type of a model.

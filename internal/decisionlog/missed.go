@@ -107,7 +107,7 @@ func erasedID(l *erasure.List, kind erasure.Kind, tenant string, line []byte, me
 		if bytes.IndexByte(text, '\\') >= 0 && json.NewDecoder(bytes.NewReader(line)).Decode(&id) != nil {
 			continue
 		}
-		if _, ok := l.Latest(erasure.Of(kind, tenant, id)); ok {
+		if _, ok := l.Latest(kind, tenant, id); ok {
 			return id
 		}
 	}
@@ -120,7 +120,7 @@ func listed(l *erasure.List, tenant string, r *Record, now func() decision.Time)
 	}
 	// The time of an outcome is the client's, so its id says when it came.
 	before := func(kind erasure.Kind, id string) bool {
-		e, ok := l.Latest(erasure.Of(kind, tenant, id))
+		e, ok := l.Latest(kind, tenant, id)
 		return ok && r.InteractionID < decision.InteractionID{Index: e.Index + 1}.String()
 	}
 	return before(erasure.Customer, r.CustomerID) || before(erasure.Import, r.ImportID)

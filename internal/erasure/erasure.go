@@ -4,6 +4,7 @@
 package erasure
 
 import (
+	"encoding/binary"
 	"slices"
 	"strings"
 
@@ -37,6 +38,19 @@ type Subject struct {
 
 // Of returns the subject with an id, which is empty for a tenant.
 func Of(kind Kind, tenantID, id string) Subject { return Subject{kind, tenantID, hash.Of(id)} }
+
+// LevelStrong is the level from which a customer has a strong hash. With that of Of, a person can choose
+// an id whose erasure removes another customer's decisions.
+const LevelStrong = 26
+
+// AtLevel is Of for a new erasure at a level of the log.
+func AtLevel(level uint8, kind Kind, tenantID, id string) Subject {
+	if kind != Customer || level < LevelStrong {
+		return Of(kind, tenantID, id)
+	}
+	sum := hash.Strong(id)
+	return Subject{kind, tenantID, binary.BigEndian.Uint64(sum[:])}
+}
 
 // Erasure removes what there was of a subject before a log entry.
 type Erasure struct {
@@ -77,16 +91,27 @@ func (l *List) After(index uint64) []Erasure {
 	return nil
 }
 
-// Latest returns the last erasure of a subject.
-func (l *List) Latest(s Subject) (Erasure, bool) {
-	e, ok := l.latest[s]
+// Latest returns the last erasure of an id.
+func (l *List) Latest(kind Kind, tenantID, id string) (Erasure, bool) {
+	e, ok := l.latest[AtLevel(LevelStrong, kind, tenantID, id)]
+	if !ok {
+		e, ok = l.latest[Of(kind, tenantID, id)]
+	}
 	return e, ok
+}
+
+// CheckTraining refuses a training that began at a log index, and may have read an import that is undone. 0 is not checked.
+func (l *List) CheckTraining(tenantID string, began uint64) error {
+	if began > 0 && slices.ContainsFunc(l.After(began), func(e Erasure) bool { return e.Kind == Import && e.TenantID == tenantID }) {
+		return decision.Errorf(decision.KindConflict, "an import was undone while the model was trained; the result was discarded: train it again")
+	}
+	return nil
 }
 
 // HasDecision reports whether a decision made at a time was erased with its customer. The list
 // has the times of Clock.Bound. A decision from after now is older than a setting of the clock.
 func (l *List) HasDecision(tenantID, customerID string, at, now decision.Time) bool {
-	e, ok := l.latest[Of(Customer, tenantID, customerID)]
+	e, ok := l.Latest(Customer, tenantID, customerID)
 	return ok && (at <= e.At || at > now)
 }
 
@@ -99,7 +124,7 @@ func (l *List) HasJoined(tenantID string, o *decision.Outcome, window func() dec
 	if o.Original != nil && o.ImportID != "" && o.Original.ID.Index < l.latest[Of(Import, tenantID, o.ImportID)].Index {
 		return true
 	}
-	e, ok := l.latest[Of(Customer, tenantID, o.CustomerID)]
+	e, ok := l.Latest(Customer, tenantID, o.CustomerID)
 	if !ok {
 		return false
 	}

@@ -44,7 +44,7 @@ func (c *Customers) Has(customer uint64) bool {
 // place returns the slot where a hash is, or where it would go.
 func (c *Customers) place(customer uint64) uint64 {
 	mask := uint64(len(c.slots) - 1)
-	at := hash.Mix(customer) & mask
+	at := hash.Local(customer) & mask
 	for c.slots[at] != 0 && c.slots[at] != customer {
 		at = (at + 1) & mask
 	}

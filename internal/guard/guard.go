@@ -3,6 +3,8 @@ package guard
 
 import (
 	"fmt"
+	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -52,8 +54,8 @@ const (
 const dropTolerance = 1e-12
 
 // Breaches judges the known metrics of a candidate for champion. incumbent is nil if there is no
-// champion. The breaches are in the order of their signals' names.
-func (t *Thresholds) Breaches(known, incumbent map[string]float64) []api.GuardBreach {
+// champion. The breaches are in the order of their signals' names. With byRate, see atRateOf.
+func (t *Thresholds) Breaches(known, incumbent map[string]float64, byRate bool) []api.GuardBreach {
 	var all []api.GuardBreach
 	add := func(signal string, value, threshold float64) {
 		if value > threshold {
@@ -65,6 +67,9 @@ func (t *Thresholds) Breaches(known, incumbent map[string]float64) []api.GuardBr
 		before, has := incumbent[signalAUC]
 		if drop := 1 - auc/before; ok && has && before > 0 && drop > t.MaxAUCDrop+dropTolerance {
 			add(signalAUC, drop, t.MaxAUCDrop)
+		}
+		if byRate {
+			incumbent = atRateOf(known, incumbent)
 		}
 		t.compare(signalLogLoss, t.MaxLogLossRise, known, incumbent, func(v float64) float64 { return v }, add)
 		t.compare(signalCalibration, t.MaxMiscalibration, known, incumbent, func(v float64) float64 { return max(v, 1/v) }, add)
@@ -79,6 +84,22 @@ func (t *Thresholds) Breaches(known, incumbent map[string]float64) []api.GuardBr
 	}
 	slices.SortFunc(all, func(a, b api.GuardBreach) int { return strings.Compare(a.Signal, b.Signal) })
 	return all
+}
+
+// LevelRates is the level of the log from which log-losses are compared at one rate of successes.
+const LevelRates = 26
+
+// atRateOf raises the incumbent's log-loss to what it would be at the candidate's rate of successes. A model
+// that sells more has a higher loss on its own decisions, as their outcomes are less certain.
+func atRateOf(known, incumbent map[string]float64) map[string]float64 {
+	entropy := func(p float64) float64 { return -p*math.Log(p) - (1-p)*math.Log(1-p) } // NaN without a rate
+	// Rounded, as the last bits of a logarithm may differ between processors.
+	by := math.Round(1000*entropy(known["positiveRate"])/entropy(incumbent["positiveRate"])) / 1000
+	if by > 1 {
+		incumbent = maps.Clone(incumbent)
+		incumbent[signalLogLoss] *= by
+	}
+	return incumbent
 }
 
 // compare judges how much greater a figure is than the incumbent's, where both are

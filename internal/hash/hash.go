@@ -1,6 +1,11 @@
 // Package hash has the hashes that files, states and samples depend on. They are the same
-// on every machine and in every release, so none of them may ever change.
+// on every machine and in every release, so none of them may ever change. Those in local.go are the exception.
 package hash
+
+import (
+	"crypto/sha256"
+	"unsafe"
+)
 
 // Start is FNV-1a of nothing, 64 bit, and Prime what it multiplies by (G. Fowler,
 // L. C. Noll, K.-P. Vo).
@@ -17,7 +22,12 @@ func Add[S string | []byte](h uint64, s S) uint64 {
 	return h
 }
 
-// Of is FNV-1a, 64 bit.
+// Strong is SHA-256: for where a text that was made to have the hash of another would do harm.
+func Strong(s string) [sha256.Size]byte {
+	return sha256.Sum256(unsafe.Slice(unsafe.StringData(s), len(s)))
+}
+
+// Of is FNV-1a, 64 bit. It takes a second to find another text with the same hash.
 func Of[S string | []byte](s S) uint64 { return Add(Start, s) }
 
 // Mix is the finalizer of splitmix64 (Steele, Lea, Flood 2014): every bit of the result

@@ -3,6 +3,7 @@ package history
 import (
 	"bufio"
 	"bytes"
+	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -171,6 +172,8 @@ func (d *captureReader) readJob(r *wire.Reader) {
 	case r.Err() != nil:
 	case j.kind < jobRows || j.kind > jobImport || j.space >= d.im.nextSpace || j.to.Less(j.from):
 		r.Fail("job of kind %d on space %d", kind, j.space)
+	case j.kind == jobCustomer && len(j.key) == sha256.Size:
+		d.jobs = append(d.jobs, j)
 	case (j.kind == jobKey) != (j.key != "") || (j.key != "" && j.key[0] != kindState):
 		r.Fail("job of kind %d with key %x", kind, j.key)
 	default:

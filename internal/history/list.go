@@ -230,7 +230,7 @@ func (l *lister) byCustomer(before decision.InteractionID) error {
 		return err
 	}
 	defer it.Close()
-	if l.filter == (Filter{CustomerID: l.filter.CustomerID}) && len(l.hidden.imports) == 0 {
+	if l.filter == (Filter{CustomerID: l.filter.CustomerID}) && !l.hidden.byRow() {
 		l.page.Total = count(it)
 	}
 	var last decision.InteractionID

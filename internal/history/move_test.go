@@ -32,7 +32,7 @@ func TestMoveToAnotherStore(t *testing.T) {
 		apply(t, from, i+1, e)
 	}
 	b := from.Begin(entries+1, entries)
-	b.Erase(2, "c5")
+	b.Erase(2, "c5", false)
 	b.PutState(2, "m", 1, []byte("state"))
 	if err := b.Commit(); err != nil {
 		t.Fatal(err)

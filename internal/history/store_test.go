@@ -83,8 +83,8 @@ func apply(t failer, s *Store, index uint64, e entry) []decision.Outcome {
 		case "uncount":
 			b.Uncount(p.tenant, p.outcome.CustomerID)
 			fallthrough
-		case "erase":
-			b.Erase(p.tenant, p.outcome.CustomerID)
+		case "erase", "exact":
+			b.Erase(p.tenant, p.outcome.CustomerID, p.kind == "exact")
 		case "undo":
 			b.UndoImport(p.tenant, p.outcome.ImportID, UndoRules{Exact: true, Sized: true}, seen, func(*decision.Outcome, int64) {})
 		case "put":

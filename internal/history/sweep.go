@@ -17,7 +17,7 @@ type job struct {
 	kind     jobKind
 	space    uint32
 	from, to decision.InteractionID // as Index, of jobAudit; both inclusive, but see jobCustomer
-	key      string                 // of jobKey
+	key      string                 // of jobKey; of jobCustomer the exactKey, if other ids have the same hash
 	hash     uint64                 // of jobCustomer and jobImport: of the id
 }
 
@@ -212,7 +212,7 @@ func (w *sweeper) eraseRows(b *pebble.Batch, j *job, kind byte) error {
 		if err == nil {
 			err = w.image.read(j.space, id, &o)
 		}
-		if errors.Is(err, errErased) {
+		if errors.Is(err, errErased) || err == nil && j.key != "" && j.key != exactKey(o.CustomerID) {
 			continue
 		}
 		if err != nil {
@@ -222,7 +222,7 @@ func (w *sweeper) eraseRows(b *pebble.Batch, j *job, kind byte) error {
 			return err
 		}
 	}
-	if err := it.Error(); err != nil {
+	if err := it.Error(); err != nil || j.key != "" {
 		return err
 	}
 	return b.DeleteRange(start, end, nil)

@@ -38,6 +38,7 @@ const maxShownErrors = 10
 // Import is one run of an import.
 type Import struct {
 	ID     string // the name to undo it by
+	New    bool   // nobody chose the name, so an import that has it may be of another file
 	Engine *client.Client
 	Within func(context.Context) (context.Context, context.CancelFunc) // limits the time of a call
 }
@@ -49,6 +50,7 @@ func (c Import) Send(ctx context.Context, in io.Reader) (Summary, error) {
 	if err := c.checkRepeatable(ctx); err != nil {
 		return sum, err
 	}
+	c.New = false // from here on the name is its own
 	switch err := c.send(ctx, in, &sum); {
 	case err == nil, errors.Is(err, errNotRepeatable):
 		return sum, err
@@ -57,7 +59,7 @@ func (c Import) Send(ctx context.Context, in io.Reader) (Summary, error) {
 	case errors.Is(err, errNameTaken):
 		return sum, fmt.Errorf("import %s: %w", c.ID, err)
 	default:
-		return sum, fmt.Errorf("after %d outcomes: %w; run it again to go on", sum.Recorded+sum.Duplicates, err)
+		return sum, fmt.Errorf("after %d outcomes: %w; run it again with --import-id %s to go on", sum.Recorded+sum.Duplicates, err, c.ID)
 	}
 }
 
@@ -73,6 +75,9 @@ func (c Import) checkRepeatable(ctx context.Context) error {
 	}
 	if err == nil && !found.Repeatable {
 		return fmt.Errorf("import %s exists, and %w; give another file its own --import-id, or first run: praetor outcomes undo %[1]s", c.ID, errNotRepeatable)
+	}
+	if err == nil && c.New {
+		return fmt.Errorf("import %s exists, so nothing was recorded; give another file its own --import-id, or go on with the same file by --import-id %[1]s", c.ID)
 	}
 	return err
 }

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -142,6 +144,8 @@ func decode(piece []byte) (o api.Outcome, err error) {
 		err = errors.New("the object does not end on its line; of indented JSON, import the output of: jq -c . FILE")
 	} else if err != nil && err.Error() == `json: unknown field "interactionId"` {
 		err = errors.New("has an interactionId, as the lines of outcomes export do; an export cannot be imported: move the tenant or restore a backup, or keep only the fields of /respond")
+	} else if err != nil && (errors.As(err, new(*time.ParseError)) || strings.HasPrefix(err.Error(), "Time.UnmarshalJSON")) {
+		err = errors.New(`timestamp: must be a text with a zone, like "2026-07-01T09:30:00Z"`)
 	}
 	return o, err
 }

@@ -82,20 +82,23 @@ func removeRows(ctx context.Context, store objectstore.Store, f *File,
 // EraseAgain repeats the erasures of a tenant's customers and imports. It reads all of the tenant's
 // files: their filters need ids, and erasures have only hashes.
 func EraseAgain(ctx context.Context, store objectstore.Store, tenant string, erased []erasure.Erasure) error {
-	latest := map[erasure.Subject]erasure.Erasure{}
+	var latest erasure.List
 	for _, e := range erased {
 		switch {
 		case e.TenantID != tenant:
 		case e.Kind == erasure.Tenant:
-			clear(latest) // these were of a former tenant with this id
+			latest = erasure.List{} // these were of a former tenant with this id
 		default:
-			latest[e.Subject] = e
+			latest.Add(e)
 		}
 	}
-	if len(latest) == 0 {
+	if len(latest.After(0)) == 0 {
 		return nil
 	}
-	of := func(kind erasure.Kind, id string) erasure.Erasure { return latest[erasure.Of(kind, tenant, id)] }
+	of := func(kind erasure.Kind, id string) erasure.Erasure {
+		e, _ := latest.Latest(kind, tenant, id)
+		return e
+	}
 	all, err := (&Removal{}).Files(ctx, store, tenant)
 	for i := 0; err == nil && i < len(all); i++ {
 		_, err = removeRows(ctx, store, &all[i], func(customerID, importID string, index uint64) bool {

@@ -22,10 +22,10 @@ func applyEraseCustomer(m *Machine, ctx *entryContext, tenant string, c command.
 	if err := m.removeCopies(ctx, tenant, c.CustomerID, ""); err != nil {
 		return Nothing{}, err
 	}
-	if m.Catalogue.Settings().Level >= command.LevelUncount {
+	if m.Catalogue.Settings().Level >= command.LevelUncount && !c.SharesHash {
 		ctx.batch.Uncount(t.Ordinal, c.CustomerID)
 	}
-	ctx.batch.Erase(t.Ordinal, c.CustomerID)
+	ctx.batch.Erase(t.Ordinal, c.CustomerID, c.SharesHash)
 	if m.Catalogue.Settings().Level >= command.LevelEraseVisitor {
 		for _, o := range m.Optimizations.Optimizations(tenant) {
 			m.serving[o.Sequence].Actor.Send(&actors.ForgetVisitors{Index: ctx.index, Storing: command.StoringOfErased(m.Catalogue.Settings().Level), Visitor: c.CustomerID, Pending: ctx.pending})
@@ -37,7 +37,7 @@ func applyEraseCustomer(m *Machine, ctx *entryContext, tenant string, c command.
 
 // noteErasure lists an erasure for the nodes that miss this entry.
 func (m *Machine) noteErasure(ctx *entryContext, kind erasure.Kind, tenant, id string) erasure.Erasure {
-	e := erasure.Erasure{Subject: erasure.Of(kind, tenant, id), Index: ctx.index, At: ctx.at}
+	e := erasure.Erasure{Subject: erasure.AtLevel(m.Catalogue.Settings().Level, kind, tenant, id), Index: ctx.index, At: ctx.at}
 	if m.Catalogue.Settings().Level >= erasure.Level {
 		m.Erasures.Add(e)
 	}

@@ -171,7 +171,7 @@ func applyDeleteModel(m *Machine, ctx *entryContext, tenant string, c command.De
 
 func applyInstallTraining(m *Machine, ctx *entryContext, tenant string, c command.InstallTraining) (*catalogue.Model, error) {
 	t, mr, err := m.runtime(tenant, c.ID)
-	if err != nil {
+	if err = cmp.Or(err, m.Erasures.CheckTraining(tenant, c.Began)); err != nil {
 		return nil, err
 	}
 	old := mr.Record()

@@ -29,7 +29,7 @@ func applyCreateTenant(m *Machine, ctx *entryContext, _ string, c command.Create
 	var t catalogue.Tenant
 	var err error
 	if c.SandboxOf == "" {
-		former, _ := m.Erasures.Latest(erasure.Of(erasure.Tenant, c.ID, ""))
+		former, _ := m.Erasures.Latest(erasure.Tenant, c.ID, "")
 		t, err = m.Catalogue.CreateTenant(c.ID, c.Name, ctx.at, former.At)
 	} else {
 		t, err = m.Catalogue.CreateSandbox(c.ID, c.Name, c.Sandbox, ctx.at)

@@ -30,7 +30,7 @@ func (sh *shard) setAside(c *chunk, at int, window decision.Time) {
 	r.encode(d, sh.store.node)
 	r.body[0] |= v.flags &^ flagOwnID
 	key := queueKey{window: window, aside: v.tenant, marked: v.flags&flagOutage != 0}
-	sh.append(hashOf(v.tenant, d.ID), key, &r, sh.store.account(v.tenant))
+	sh.append(keyOf(v.tenant, d.ID), key, &r, sh.store.account(v.tenant))
 }
 
 // Aside returns the tenants that have decisions set aside, each with the date until which its silence

@@ -189,8 +189,7 @@ func (sh *shard) take(c *chunk, window decision.Time) {
 		part, _, to := c.head(at)
 		if !part {
 			v := viewOf(c, at)
-			var text [64]byte
-			sh.enter(hashOf(v.tenant, v.appendID(text[:0], sh.store.node)), place{c.slot, uint32(at)})
+			sh.enter(sh.keyOf(&v), place{c.slot, uint32(at)})
 			c.charge(sh.store.account(v.tenant), to-charged+indexCost) // with the parts before it
 			charged = to
 		}

@@ -122,7 +122,7 @@ func (s *Store) mark(tenant uint32, tenantID, id string, f func(v view, flags *b
 	sh := &s.shards[hash%shardCount]
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	sh.each(hash, tenantID, id, f)
+	sh.each(keyOf(tenant, id), tenantID, id, f)
 }
 
 // EraseFunc forgets the decisions that erased names: nothing of the customer stays in memory, and
@@ -277,8 +277,7 @@ func (sh *shard) forget(c *chunk, at int) {
 
 // drop takes a decision from the index, unless a later one has its id.
 func (sh *shard) drop(v *view, c *chunk, at int) {
-	var text [64]byte
-	sh.unlink(hashOf(v.tenant, v.appendID(text[:0], sh.store.node)), place{c.slot, uint32(at)})
+	sh.unlink(sh.keyOf(v), place{c.slot, uint32(at)})
 }
 
 // ReasonDecisionUnknown refines the error of an outcome that needs a decision that no node

@@ -44,8 +44,7 @@ func (s *Store) AppendTenant(b []byte, tenantID string, part int) []byte {
 
 // knows reports whether a decision is the latest of its family with its id, and was not erased.
 func (sh *shard) knows(v *view, c *chunk, at int) bool {
-	var text [64]byte
-	_, ok := sh.indexed(hashOf(v.tenant, v.appendID(text[:0], sh.store.node)), place{c.slot, uint32(at)})
+	_, ok := sh.indexed(sh.keyOf(v), place{c.slot, uint32(at)})
 	return ok
 }
 

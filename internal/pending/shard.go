@@ -12,7 +12,7 @@ import (
 type shard struct {
 	mu     sync.Mutex
 	store  *Store
-	index  map[uint64]place // the newest decision with an id
+	index  map[uint64]place // the newest decision with an id, by keyOf
 	older  map[place]place  // the next one with the same id, which is of another family
 	chunks []*chunk         // by slot; nil: free
 	queues []*queue

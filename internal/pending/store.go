@@ -122,7 +122,7 @@ func (s *Store) NewID(dst []byte, tenant uint32, family string, at decision.Time
 	hash := hashOf(tenant, text[len(dst):])
 	sh := &s.shards[hash%shardCount]
 	sh.mu.Lock()
-	_, used := sh.index[hash]
+	_, used := sh.index[keyOfBytes(tenant, text[len(dst):])]
 	sh.mu.Unlock()
 	if used {
 		return draw()
@@ -190,7 +190,7 @@ func (s *Store) remember(d *Decision, flags byte, moved bool) {
 	r := s.encode.Get().(*record)
 	r.encode(d, s.node)
 	r.body[0] |= flags
-	s.shards[hash%shardCount].put(hash, d.Window, moved, r, u)
+	s.shards[hash%shardCount].put(keyOf(d.Tenant, d.ID), d.Window, moved, r, u)
 	s.encode.Put(r)
 	s.remembered.Add(1)
 }
@@ -265,7 +265,7 @@ func (s *Store) usage(tenant uint32) *usage {
 }
 
 // hashOf is FNV-1a over 8 bytes at a time: the same in every process, since decisions
-// outlive one.
+// outlive one. It chooses shards and samples.
 func hashOf[S string | []byte](tenant uint32, id S) uint64 {
 	h := (hash.Start ^ uint64(tenant)) * hash.Prime
 	for ; len(id) >= 8; id = id[8:] {
@@ -274,6 +274,16 @@ func hashOf[S string | []byte](tenant uint32, id S) uint64 {
 		h ^= h >> 32
 	}
 	return hash.Mix(hash.Add(h, id))
+}
+
+// keyOf is the hash of the index. With hashOf, a client could make an id that replaces the decision of another tenant.
+func keyOf(tenant uint32, id string) uint64 { return hash.LocalText(id) + uint64(tenant) }
+
+func keyOfBytes(tenant uint32, id []byte) uint64 { return hash.LocalBytes(id) + uint64(tenant) }
+
+func (sh *shard) keyOf(v *view) uint64 {
+	var text [64]byte
+	return keyOfBytes(v.tenant, v.appendID(text[:0], sh.store.node))
 }
 
 // Stats are a store's figures.

@@ -1,6 +1,7 @@
 package pending
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/hash"
 	"github.com/praetor-engine/praetor/internal/testenv"
 )
 
@@ -339,5 +341,18 @@ func TestAHostileTenantLeavesRoom(t *testing.T) {
 		if u := s.usage(1); u.bytes.Load() != 0 || u.open.Load() != 0 {
 			t.Errorf("%s: after all windows the tenant has %d bytes and %d open chunks", name, u.bytes.Load(), u.open.Load())
 		}
+	}
+}
+
+func TestAnIDWithTheSameHashReplacesNoDecision(t *testing.T) {
+	s, rng := New(Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20}), rand.New(rand.NewPCG(1, 2))
+	own, other := newDecision(s, 1_700_000_000_000, rng), newDecision(s, 1_700_000_000_000, rng)
+	start := func(tenant uint64) uint64 { return (hash.Start ^ tenant) * hash.Prime }
+	own.ID, other.Tenant, other.TenantID = "order-17", 2, "t2"
+	other.ID = string(binary.LittleEndian.AppendUint64(nil, binary.LittleEndian.Uint64([]byte(own.ID))^start(1)^start(2)))
+	s.Remember(own)
+	s.Remember(other)
+	if _, ok := seek(s, 1, "t1", own.ID, ""); !ok || hashOf(1, own.ID) != hashOf(2, other.ID) {
+		t.Errorf("found: %v; want that, and equal hashes", ok)
 	}
 }

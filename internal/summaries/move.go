@@ -60,7 +60,6 @@ func (t *Table) refill() error {
 func (t *Table) spill(sh *shard, c uint32, number uint64) bool {
 	e := *sh.customers.at(c)
 	id := sh.keys.text(e.key, e.keyLen)
-	hash := Hash(id)
 	t.disk.record = appendRecord(t.disk.record[:0], id, e.offers, sh.rows.dir, e.rows)
 	if !t.disk.put(keyOf(t.space, sh.number, number), t.disk.record) {
 		return false
@@ -75,19 +74,19 @@ func (t *Table) spill(sh *shard, c uint32, number uint64) bool {
 		sh.removeRow(c, 0)
 	}
 	sh.removeCustomer(c)
-	sh.onDisk.insert(hash, number)
+	sh.onDisk.insert(slotHash(id), number)
 	sh.rowsOnDisk += int64(e.offers)
 	return true
 }
 
 // load moves a customer who is on disk into memory, as the one without a contact for longest,
 // and returns the number; 0: the customer is not on disk.
-func (t *Table) load(sh *shard, hash uint64, customer string) (number uint64) {
+func (t *Table) load(sh *shard, customer string) (number uint64) {
 	if sh.onDisk.used == 0 {
 		return 0
 	}
 	d := t.disk
-	d.numbers = sh.records(hash, customer, d.numbers[:0])
+	d.numbers = sh.records(customer, d.numbers[:0])
 	for _, n := range d.numbers {
 		k := keyOf(t.space, sh.number, n)
 		var err error
@@ -110,7 +109,7 @@ func (t *Table) loadOldest(sh *shard) (ok bool) {
 	d.record = d.record[:0]
 	err := d.each(keyOf(t.space, sh.number, sh.first), keyOf(t.space, sh.number, sh.next), false, func(k diskKey, record []byte) (bool, error) {
 		r := reader(record)
-		if sh.onDisk.find(Hash(r.String()), func(n uint64) bool { return n == k.number() }) == 0 {
+		if sh.onDisk.find(slotHash(r.String()), func(n uint64) bool { return n == k.number() }) == 0 {
 			return true, nil // moved while a copy is made
 		}
 		key, d.record = k, append(d.record, record...)
@@ -133,20 +132,19 @@ func (t *Table) loadOldest(sh *shard) (ok bool) {
 func (t *Table) insert(sh *shard, k diskKey, record []byte) {
 	r := reader(record)
 	id, n := r.String(), r.Count(minSummary)
-	hash := Hash(id)
 	sh.reserve(n)
 	sh.mu.Lock()
-	c := sh.addCustomer(hash, id)
+	c := sh.addCustomer(id)
 	sh.linkOldest(c)
 	for range n {
 		offer, summary := readUint32(&r), ReadSummary(&r)
 		sh.rows.edit(sh.addRow(c, offer)).set(summary)
 	}
-	sh.onDisk.remove(hash, k.number())
+	sh.onDisk.remove(slotHash(id), k.number())
 	sh.rowsOnDisk -= int64(n)
 	sh.mu.Unlock()
 	if err := r.Close(); err != nil {
-		t.disk.check(fmt.Errorf("customer %x: %w", hash, err))
+		t.disk.check(fmt.Errorf("customer %x: %w", Hash(id), err))
 	}
 }
 

@@ -26,7 +26,8 @@ type offers struct {
 // offer is one numbered id.
 type offer struct {
 	id     string
-	hash   uint64
+	hash   uint64 // Hash
+	slot   uint64 // slotHash
 	number uint32
 	refs   uint32 // summaries that name it; the writer's alone
 	// dead is set before the number can be used again: who finds a summary by
@@ -43,7 +44,7 @@ func (t *offers) find(id string) *offer {
 	if table == nil {
 		return nil
 	}
-	return probe(*table, id, Hash(id))
+	return probe(*table, id, slotHash(id))
 }
 
 func probe(slots []atomic.Pointer[offer], id string, hash uint64) *offer {
@@ -53,7 +54,7 @@ func probe(slots []atomic.Pointer[offer], id string, hash uint64) *offer {
 		if o == nil {
 			return nil
 		}
-		if o.hash == hash && o.id == id && o != forgotten {
+		if o.slot == hash && o.id == id && o != forgotten {
 			return o
 		}
 	}
@@ -65,7 +66,7 @@ func (t *offers) intern(id string) *offer {
 		return o
 	}
 	t.reserve()
-	o := &offer{id: strings.Clone(id), hash: Hash(id)}
+	o := &offer{id: strings.Clone(id), hash: Hash(id), slot: slotHash(id)}
 	t.mu.Lock()
 	if n := len(t.free); n > 0 {
 		t.reused.Add(1)
@@ -94,7 +95,7 @@ func (t *offers) restore(number uint32, id string) *offer {
 
 func place(slots []atomic.Pointer[offer], o *offer) {
 	mask := uint64(len(slots) - 1)
-	i := o.hash & mask
+	i := o.slot & mask
 	for slots[i].Load() != nil {
 		i = (i + 1) & mask
 	}
@@ -132,7 +133,7 @@ func (t *offers) release(number uint32) {
 	o.dead.Store(true)
 	slots := *t.table.Load()
 	mask := uint64(len(slots) - 1)
-	i := o.hash & mask
+	i := o.slot & mask
 	for slots[i].Load() != o {
 		i = (i + 1) & mask
 	}

@@ -58,7 +58,7 @@ func (r *Reader) read() (moved bool, err error) {
 	}
 	reused := t.offers.reused.Load()
 	sh.mu.RLock()
-	r.numbers = sh.records(r.hash, r.customer, r.numbers[:0])
+	r.numbers = sh.records(r.customer, r.numbers[:0])
 	sh.mu.RUnlock()
 	for _, n := range r.numbers {
 		r.key = keyOf(t.space, sh.number, n)

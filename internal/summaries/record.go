@@ -97,12 +97,12 @@ func (l *Loader) Customer(r *wire.Reader) {
 	}
 	hash := Hash(id)
 	sh := l.table.shard(hash)
-	if n < 1 || n > MostOffersPerCustomer || id == "" || len(id) > MaxCustomerID || sh.findCustomer(hash, id) != 0 {
+	if n < 1 || n > MostOffersPerCustomer || id == "" || len(id) > MaxCustomerID || sh.findCustomer(id) != 0 {
 		r.Fail("customer %q with %d summaries", id, n)
 		return
 	}
 	sh.reserve(n)
-	c := sh.customer(hash, id)
+	c := sh.customer(id)
 	for range n {
 		o, summary := l.summary(r, hash)
 		if o == nil || sh.findRow(c, o.number) != 0 {
@@ -133,7 +133,8 @@ func (l *Loader) readDisk(r *wire.Reader) {
 	}
 	if err := t.disk.each(keyOf(t.space, 0, 0), keyOf(t.space, Shards, 0), false, func(k diskKey, record []byte) (bool, error) {
 		in := reader(record)
-		hash, n := Hash(in.String()), in.Count(minSummary)
+		id, n := in.String(), in.Count(minSummary)
+		hash := Hash(id)
 		for range n {
 			if o, _ := l.summary(&in, hash); o == nil {
 				in.Fail("record %x names an offer that is not known", k)
@@ -143,7 +144,7 @@ func (l *Loader) readDisk(r *wire.Reader) {
 		if slots := sh.onDisk.grown(1); slots != nil {
 			sh.onDisk.slots = slots
 		}
-		sh.onDisk.insert(hash, k.number())
+		sh.onDisk.insert(slotHash(id), k.number())
 		sh.rowsOnDisk += int64(n)
 		sh.next = k.number() + 1
 		return true, in.Close()

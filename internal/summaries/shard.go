@@ -90,10 +90,10 @@ func newShard(number uint8) *shard {
 	return s
 }
 
-func rowHash(customer, offer uint32) uint64 { return hash.Mix(uint64(customer)<<32 | uint64(offer)) }
+func rowHash(customer, offer uint32) uint64 { return hash.Local(uint64(customer)<<32 | uint64(offer)) }
 
-func (s *shard) findCustomer(hash uint64, id string) uint32 {
-	return uint32(s.byCustomer.find(hash, func(c uint64) bool {
+func (s *shard) findCustomer(id string) uint32 {
+	return uint32(s.byCustomer.find(slotHash(id), func(c uint64) bool {
 		e := s.customers.at(uint32(c))
 		return int(e.keyLen) == len(id) && s.keys.text(e.key, e.keyLen) == id
 	}))
@@ -130,11 +130,11 @@ func (s *shard) size() (customers, summaries int64) {
 
 // records appends the numbers of the records on disk that may be of a customer, none of one in
 // memory.
-func (s *shard) records(hash uint64, id string, numbers []uint64) []uint64 {
-	if s.onDisk.used == 0 || s.findCustomer(hash, id) != 0 {
+func (s *shard) records(id string, numbers []uint64) []uint64 {
+	if s.onDisk.used == 0 || s.findCustomer(id) != 0 {
 		return numbers
 	}
-	s.onDisk.find(hash, func(n uint64) bool {
+	s.onDisk.find(slotHash(id), func(n uint64) bool {
 		numbers = append(numbers, n)
 		return false
 	})
@@ -142,10 +142,10 @@ func (s *shard) records(hash uint64, id string, numbers []uint64) []uint64 {
 }
 
 // customer returns the place of a customer, made when new, as the newest.
-func (s *shard) customer(hash uint64, id string) uint32 {
-	c := s.findCustomer(hash, id)
+func (s *shard) customer(id string) uint32 {
+	c := s.findCustomer(id)
 	if c == 0 {
-		c = s.addCustomer(hash, id)
+		c = s.addCustomer(id)
 	} else if c != s.newest {
 		s.unlink(c)
 	} else {
@@ -172,7 +172,7 @@ func (s *shard) linkOldest(c uint32) {
 	s.oldest = c
 }
 
-func (s *shard) addCustomer(hash uint64, id string) uint32 {
+func (s *shard) addCustomer(id string) uint32 {
 	c := s.freeCustomer
 	if c != 0 {
 		s.freeCustomer = s.customers.at(c).newer
@@ -180,7 +180,7 @@ func (s *shard) addCustomer(hash uint64, id string) uint32 {
 		c = s.customers.add()
 	}
 	*s.customers.edit(c) = customer{key: s.keys.put(id), keyLen: uint16(len(id))}
-	s.byCustomer.insert(hash, uint64(c))
+	s.byCustomer.insert(slotHash(id), uint64(c))
 	s.customerCount++
 	return c
 }
@@ -250,7 +250,7 @@ func (s *shard) removeRow(c, prev uint32) row {
 func (s *shard) removeCustomer(c uint32) {
 	s.unlink(c)
 	e := *s.customers.at(c)
-	s.byCustomer.remove(Hash(s.keys.text(e.key, e.keyLen)), uint64(c))
+	s.byCustomer.remove(slotHash(s.keys.text(e.key, e.keyLen)), uint64(c))
 	s.keys.remove(e.key, int(e.keyLen))
 	*s.customers.edit(c) = customer{newer: s.freeCustomer}
 	s.freeCustomer = c

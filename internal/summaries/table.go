@@ -57,7 +57,7 @@ func (t *Table) each(hash uint64, customer string, n int, offer func(i int) stri
 	}
 	sh.mu.RLock()
 	defer sh.mu.RUnlock()
-	c := sh.findCustomer(hash, customer)
+	c := sh.findCustomer(customer)
 	if c == 0 {
 		return
 	}
@@ -81,7 +81,7 @@ func (t *Table) collect(hash uint64, customer string) []OfferSummary {
 	}
 	sh.mu.RLock()
 	defer sh.mu.RUnlock()
-	c := sh.findCustomer(hash, customer)
+	c := sh.findCustomer(customer)
 	if c == 0 {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (t *Table) Record(o *decision.Outcome, impression bool, limits *Limits) dec
 	}
 	hash := Hash(o.CustomerID)
 	sh := t.shard(hash)
-	t.load(sh, hash, o.CustomerID)
+	t.load(sh, o.CustomerID)
 	sh.reserve(1)
 	offer := t.offers.intern(o.OfferID)
 	c, r, before := t.count(sh, hash, offer, o, impression)
@@ -172,7 +172,7 @@ func (t *Table) Record(o *decision.Outcome, impression bool, limits *Limits) dec
 func (t *Table) count(sh *shard, hash uint64, offer *offer, o *decision.Outcome, impression bool) (c, r uint32, before decision.Summary) {
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	c = sh.customer(hash, o.CustomerID)
+	c = sh.customer(o.CustomerID)
 	r = sh.findRow(c, offer.number)
 	if r == 0 {
 		r = sh.addRow(c, offer.number)
@@ -275,10 +275,10 @@ func (t *Table) Forget(customer string) bool {
 	if sh == nil {
 		return false
 	}
-	t.load(sh, hash, customer)
+	t.load(sh, customer)
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	c := sh.findCustomer(hash, customer)
+	c := sh.findCustomer(customer)
 	if c == 0 {
 		return false
 	}
@@ -295,13 +295,13 @@ func (t *Table) Correct(customer, offer string, f func(decision.Summary) (decisi
 	if sh == nil {
 		return nil
 	}
-	number := t.load(sh, hash, customer)
-	c := sh.findCustomer(hash, customer)
+	number := t.load(sh, customer)
+	c := sh.findCustomer(customer)
 	if c == 0 {
 		return nil
 	}
 	err := t.correct(sh, hash, c, offer, f)
-	if number != 0 && sh.findCustomer(hash, customer) != 0 {
+	if number != 0 && sh.findCustomer(customer) != 0 {
 		t.spill(sh, c, number) // in its old place among those on disk
 	}
 	return err

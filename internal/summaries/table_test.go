@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -64,13 +65,13 @@ func TestShardAgainstMaps(t *testing.T) {
 				continue
 			}
 			sh.reserve(1)
-			live[id] = sh.customer(Hash(id), id)
+			live[id] = sh.customer(id)
 			o := tn.offers.intern(fmt.Sprint("o", rng.IntN(30)))
 			o.refs++
 			sh.addRow(live[id], o.number)
 		}
 		for id, c := range live {
-			if got := sh.findCustomer(Hash(id), id); got != c {
+			if got := sh.findCustomer(id); got != c {
 				t.Fatalf("round %d: findCustomer(%q) = %d, want %d", round, id, got, c)
 			}
 		}
@@ -166,5 +167,28 @@ func TestHotPathsAllocateNothing(t *testing.T) {
 	var past Reader
 	if got := testing.AllocsPerRun(100, func() { past.Open(tn, "anna"); past.Summary("loan") }); got != 0 {
 		t.Errorf("Summary() allocates %v times, want 0", got)
+	}
+}
+
+// Ids that share the low bits of Hash would lie in one run of slots, which every look-up goes through.
+func TestChosenIDsMakeNoLongRuns(t *testing.T) {
+	const n = 520
+	sh, named := newShard(0), new(offers)
+	for i := 0; named.live < n; i++ {
+		if id := strconv.Itoa(i); Hash(id)%2048 == 0 {
+			sh.reserve(1)
+			sh.customer(id)
+			named.intern(id)
+		}
+	}
+	customers, ofOffers := 0, 0
+	for sh.byCustomer.slots[customers] != 0 {
+		customers++
+	}
+	for (*named.table.Load())[ofOffers].Load() != nil {
+		ofOffers++
+	}
+	if max(customers, ofOffers) > n/2 {
+		t.Errorf("got runs of %d customers and %d offers", customers, ofOffers)
 	}
 }

@@ -44,11 +44,18 @@ def calibration(monitoring: JSON, ax: Axes | None = None) -> Axes:
 
 
 def predictors(report: JSON, most: int = 20, ax: Axes | None = None) -> Axes:
-    """The AUC of each input alone: of `client.predictors(model)`."""
-    found = report["predictors"][:most][::-1]
+    """The AUC of each input alone, in all rows or where it matters most: of `client.predictors(model)`."""
+
+    def strength(p: JSON) -> float:
+        return float(max(p["auc"], p.get("aucWithinOffers", 0), p.get("strongestOffer", p)["auc"]))
+
+    found = sorted(report["predictors"], key=strength, reverse=True)[:most][::-1]
     names = [p["field"] + (f"={p['member']}" if "member" in p else "") for p in found]
     ax = _axes(ax)
-    ax.barh(names, [p["auc"] - 0.5 for p in found], left=0.5, color=BLUE)
+    ax.barh(names, [p["auc"] - 0.5 for p in found], left=0.5, color=BLUE, label="all offers together")
+    if any("aucWithinOffers" in p for p in found):
+        ax.plot([strength(p) for p in found], names, "ko", label="where it matters most")
+        ax.legend()
     ax.set(xlabel="AUC of the input alone")
     return ax
 

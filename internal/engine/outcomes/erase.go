@@ -23,9 +23,13 @@ func (s *Outcomes) EraseCustomer(ctx context.Context, w core.Write, customer str
 	if pepper == nil {
 		return core.Receipt{}, decision.Errorf(decision.KindUnavailable, "the cluster has no settings yet")
 	}
+	shares, err := s.Machine.History.SharesHash(ctx, s.Machine.Directory.Tenants()[w.Principal.TenantID].Ordinal, customer)
+	if err != nil {
+		return core.Receipt{}, err
+	}
 	sum := pepper.Hash([]byte(customer))
 	_, receipt, err := core.Do[machine.Nothing](ctx, s.Core, w.Header(command.KindEraseCustomer), command.EraseCustomer{
-		CustomerID: customer, Pseudonym: hex.EncodeToString(sum[:12]),
+		CustomerID: customer, Pseudonym: hex.EncodeToString(sum[:12]), SharesHash: shares,
 	})
 	return receipt, err
 }

@@ -126,7 +126,8 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if err != nil {
 		return err
 	}
-	through := s.Machine.History.Applied()
+	began := s.Machine.History.Applied()
+	through := began
 	src := &core.Source{Machine: s.Machine, TenantID: mr.TenantID, Ordinal: mr.Ordinal, ModelID: mr.ID, Spec: &spec, Through: through, At: decision.TimeOf(s.Clock()), Absent: s.Absent()}
 	src.Memory = int(s.Memory.Limit / memoryPart)
 	paused := pausesOf(rec, mr.Actor.Published().Evidence, spec.Reward.Silence)
@@ -181,6 +182,9 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	install := command.InstallTraining{
 		ID: mr.ID, Revision: rec.Revision, Through: through,
 		State: trained.State, Metrics: metrics, SampleCount: trained.SampleCount,
+	}
+	if s.Level() >= command.LevelBegan {
+		install.Began = began
 	}
 	if err := cmp.Or(s.catchUp(ctx, mr, &spec, &install), ctx.Err()); err != nil {
 		return err

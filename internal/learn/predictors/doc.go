@@ -45,7 +45,7 @@
 // in the mean, and may have less. Without a pair it is 0.5.
 //
 // With several offers the same is measured in the rows of each of the 50 most frequent
-// ones, and the mean is reported as aucWithinOffers.
+// ones, and the mean is reported as aucWithinOffers, the clearest one as strongestOffer.
 //
 // A number has a second AUC, that of the value itself (rankAuc): the probability
 // that a positive row's value is above a negative row's, one bin being a tie and

@@ -367,3 +367,34 @@ func TestTastesShowWithinOffers(t *testing.T) {
 		t.Errorf("got %.3f pooled and %.3f for noise, want 0.5; %.3f and %.3f within offers, want %.3f", pooled, noise, within, ofMember, truth)
 	}
 }
+
+// One offer of ten sells to 40 % of the customers abroad, who are a fifth. All other rates are 3 %.
+func TestAnInputThatMattersForOneOffer(t *testing.T) {
+	const runs, truth = 200, (0.08/0.104 + 0.776/0.896) / 2
+	rng := rand.New(rand.NewPCG(1, 2))
+	var found, noise, mean float64
+	for range runs {
+		var src rows
+		for i := range uint64(5000) {
+			offer, abroad, rate := strconv.Itoa(rng.IntN(10)), rng.IntN(5) == 0, 0.03
+			if offer == "7" && abroad {
+				rate = 0.4
+			}
+			src = append(src, learn.Example{
+				ID: decision.InteractionID{Index: i + 1}, OfferID: offer, Positive: rng.Float64() < rate,
+				Row: decision.Row{text("abroad", strconv.FormatBool(abroad)), num("noise", rng.Float64())},
+			})
+		}
+		r := measure(t, src, Options{})
+		if s := r.find(t, "abroad", "").StrongestOffer; s != nil && s.OfferID == "7" {
+			found, mean = found+1, mean+s.AUC/runs
+		}
+		if r.find(t, "noise", "").StrongestOffer != nil {
+			noise++
+		}
+	}
+	t.Logf("found in %v of %d runs, with %.3f for %.3f; noise in %v", found, runs, mean, truth, noise)
+	if found < runs || noise > 2 || math.Abs(mean-truth) > 0.01 {
+		t.Fail()
+	}
+}

@@ -43,6 +43,8 @@ type Predictor struct {
 	AUC    float64 `json:"auc"`
 	// AUCWithinOffers also sees an input that speaks for one offer and against another, which cancels in AUC.
 	AUCWithinOffers *float64 `json:"aucWithinOffers,omitempty"`
+	// StrongestOffer sees an input that matters for one offer of many, which is lost in that mean.
+	StrongestOffer *OfferAUC `json:"strongestOffer,omitempty"`
 	// OfOffer marks the offer's id and category, and a field that is an attribute of the
 	// offer in most rows. Their shares follow what the model chooses.
 	OfOffer bool `json:"ofOffer,omitempty"`
@@ -91,4 +93,18 @@ type Bin struct {
 	Recent     int      `json:"recent"`     // recent rows
 	// RecentShare is of the recent rows, nil when there are none.
 	RecentShare *float64 `json:"recentShare"`
+}
+
+// OfferAUC is the AUC of a predictor in the rows of one offer.
+type OfferAUC struct {
+	OfferID string  `json:"offerId"`
+	AUC     float64 `json:"auc"`
+}
+
+// strength orders the predictors where not all can be reported.
+func (p *Predictor) strength() float64 {
+	if p.StrongestOffer != nil {
+		return max(p.AUC, p.StrongestOffer.AUC)
+	}
+	return p.AUC
 }

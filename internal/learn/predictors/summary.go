@@ -2,6 +2,7 @@ package predictors
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -34,10 +35,11 @@ func (m *measurement) report() *Report {
 		}
 	}
 	slices.SortFunc(r.Predictors, func(a, b Predictor) int {
-		return cmp.Or(cmp.Compare(b.AUC, a.AUC), strings.Compare(a.Field, b.Field), strings.Compare(a.Member, b.Member))
+		return cmp.Or(cmp.Compare(b.strength(), a.strength()), strings.Compare(a.Field, b.Field), strings.Compare(a.Member, b.Member))
 	})
 	r.Truncated = m.truncated || len(r.Predictors) > m.MaxPredictors
 	r.Predictors = slices.Clip(r.Predictors[:min(len(r.Predictors), m.MaxPredictors)])
+	slices.SortStableFunc(r.Predictors, func(a, b Predictor) int { return cmp.Compare(b.AUC, a.AUC) })
 	return r
 }
 
@@ -49,7 +51,8 @@ func (m *measurement) summarise(dst []Predictor, f *field) []Predictor {
 		return append(dst, m.predictor(Predictor{Field: f.name, Kind: Set}, empty, []tally{f.present, m.total.minus(f.present)}))
 	}
 	if f.kind != Set {
-		p := Predictor{Field: f.name, Kind: f.kind, AUCWithinOffers: m.withinOffers(f, whole)}
+		p := Predictor{Field: f.name, Kind: f.kind}
+		p.AUCWithinOffers, p.StrongestOffer = m.withinOffers(f, whole)
 		if f.kind == Number {
 			rank := rankAUC(f.cells)
 			p.RankAUC = &rank
@@ -57,7 +60,8 @@ func (m *measurement) summarise(dst []Predictor, f *field) []Predictor {
 		return append(dst, m.predictor(p, f.bins(), f.of(whole, &m.total)))
 	}
 	for k, name := range f.names {
-		p := Predictor{Field: f.name, Member: name, Kind: Member, AUCWithinOffers: m.withinOffers(f, k)}
+		p := Predictor{Field: f.name, Member: name, Kind: Member}
+		p.AUCWithinOffers, p.StrongestOffer = m.withinOffers(f, k)
 		dst = append(dst, m.predictor(p, booleanBins(), f.of(k, &m.total)))
 	}
 	return dst
@@ -65,19 +69,26 @@ func (m *measurement) summarise(dst []Predictor, f *field) []Predictor {
 
 // withinOffers returns the mean of a predictor's AUCs in the rows of each offer; nil without several offers.
 // The weight of an offer is about the inverse of its AUC's variance (van Elteren, 1960).
-func (m *measurement) withinOffers(f *field, member int) *float64 {
-	var mean, weights float64
+//
+// The strongest offer is the one whose AUC is most above what chance gives, if any is.
+func (m *measurement) withinOffers(f *field, member int) (_ *float64, strongest *OfferAUC) {
+	const chance = 4 // standard errors; there are many offers and predictors
+	var mean, weights, most float64
 	for i := range f.byOffer {
 		total := &m.byOffer[i]
 		weight := float64(total.positiveCount()) * (1 - share(total.positiveCount(), total.samples()))
-		mean += weight * auc(f.byOffer[i].of(member, total), total)
+		own := auc(f.byOffer[i].of(member, total), total)
+		mean += weight * own
 		weights += weight
+		if above := own - 0.5 - chance/math.Sqrt(12*weight); above > most {
+			most, strongest = above, &OfferAUC{m.offers[i], own}
+		}
 	}
 	if weights == 0 {
-		return nil
+		return nil, nil
 	}
 	mean /= weights
-	return &mean
+	return &mean, strongest
 }
 
 // predictor fills p from its cells, whose last one is of the rows without a value;

@@ -14,7 +14,7 @@ const binName = (b: any): string =>
     : b.from == null ? `below ${value(b.to)}` : b.to == null ? `from ${value(b.from)}` : `${value(b.from)} to ${value(b.to)}`;
 
 /** An input that speaks for one offer and against another shows only within offers. */
-const strength = (p: any): number => Math.max(p.auc, p.aucWithinOffers ?? 0);
+const strength = (p: any): number => Math.max(p.auc, p.aucWithinOffers ?? 0, p.strongestOffer?.auc ?? 0);
 const byOffer = (report: any): boolean => report.predictors.some((p: any) => p.aucWithinOffers != null);
 
 export function Inputs({ path }: { path: string }) {
@@ -33,7 +33,7 @@ export function Inputs({ path }: { path: string }) {
                   <tr>
                     <th scope="row"><button type="button" class="link" aria-expanded={open === id} onClick={() => setOpen(open === id ? "" : id)}>{field(id)}</button></th>
                     <td class="n">{auc(p.auc)}</td>
-                    {byOffer(d) && <td class="n">{auc(p.aucWithinOffers)}</td>}
+                    {byOffer(d) && <td class="n">{auc(p.aucWithinOffers)}{p.strongestOffer?.auc > p.aucWithinOffers + 0.05 && <div class="quiet">{auc(p.strongestOffer.auc)} for {p.strongestOffer.offerId}</div>}</td>}
                     <td class="chart"><Bins bins={p.bins} mean={d.positiveRate} total={d} /></td>
                     <td class={"wide" + (drifted ? " warning" : " quiet")}>{drifted && <i aria-hidden="true">▲ </i>}{p.ofOffer ? "follows its choice" : moved(p.psi)}</td>
                   </tr>

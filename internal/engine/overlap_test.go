@@ -1,0 +1,73 @@
+package engine
+
+import (
+	"math"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/praetor-engine/praetor/internal/catalogue"
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/engine/training"
+)
+
+func TestAnErasureLeavesAnIDWithTheSameHash(t *testing.T) {
+	t.Parallel()
+	const anna, twin = "anna.schmidt@example.com", "69Mbvn5mW60k@example.com"
+	n := fresh(t)
+	n.record(outcome("accept", anna, "o"), outcome("accept", twin, "o"))
+	id, _ := n.decide(n.model("m", decision.ContextualBandit).ID, anna, travel)
+	if _, err := n.Outcomes.EraseCustomer(n.ctx, n.w(), twin); err != nil {
+		t.Fatal(err)
+	}
+	n.respond(id, "accept")
+	var left []string
+	err := n.Machine.History.Scan(n.ctx, n.Machine.Directory.Tenants()[n.tenant].Ordinal, math.MaxUint64, func(o *decision.Outcome) error {
+		left = append(left, strings.Clone(o.CustomerID))
+		return nil
+	})
+	if err != nil || !slices.Equal(left, []string{anna, anna}) {
+		t.Errorf("got %q, %v; want her outcome, and that of her decision", left, err)
+	}
+}
+
+func TestATrainingDoesNotInstallAnUndoneImport(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	n.record(mixed(200)...)
+	n.record(imported("july", in(5, "click", travel.ID, "")...)...)
+	m := n.model("m", decision.LogisticRegression)
+	own := training.New(n.Core, n.Registry, n.Jobs, nil, n.Lakes, nil)
+	own.Clock = sync.OnceValue(func() time.Time { // the training has begun
+		must2(n.Outcomes.UndoImport(n.ctx, n.w(), "july"))
+		return time.Now()
+	})
+	if _, _, err := own.Train(n.ctx, n.w(), m.ID, nil); decision.KindOf(err) != decision.KindConflict {
+		t.Errorf("got %v, want a conflict", err)
+	}
+	n.train(m.ID)
+}
+
+func TestOutcomeTypesOfAMovedTenantAreAsAfterARestart(t *testing.T) {
+	t.Parallel()
+	a, b := fresh(t), start(t, filepath.Join(t.TempDir(), "data"))
+	b.newTenant("other")
+	a.leave(b)
+	b.place(catalogue.Home)
+	if err := b.TakeSnapshot(b.ctx); err != nil {
+		t.Fatal(err)
+	}
+	restored := start(t, copyTree(t, b.dir))
+	var places [2][]uint64
+	for i, n := range []*node{b, restored} {
+		n.Machine.RLock()
+		_, places[i], _, _ = n.Machine.Catalogue.OutcomeTypes(a.tenant, 0, 100)
+		n.Machine.RUnlock()
+	}
+	if len(places[0]) == 0 || !slices.Equal(places[0], places[1]) {
+		t.Errorf("got the places %v; a rename would store them, and the nodes would differ", places)
+	}
+}

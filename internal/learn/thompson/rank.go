@@ -66,7 +66,8 @@ func (s *scratch) drawValued(offers []learn.Candidate, rng *rand.Rand, out []lea
 	}
 	top := out[winner].Score * offers[winner].Value
 	for i := range out {
-		for i != winner && out[i].Score > 0 && out[i].Score*offers[i].Value >= top {
+		// A few steps lower any product, unless it has underflowed: that could take 2^62.
+		for steps := 0; steps < 8 && i != winner && out[i].Score*offers[i].Value >= top; steps++ {
 			out[i].Score = math.Nextafter(out[i].Score, 0)
 		}
 	}
@@ -119,6 +120,10 @@ func (s *scratch) valuedPropensities(offers []learn.Candidate, out []learn.RankS
 // 1 − x is 1e-11 there.
 const steep = 25
 
+// leastRatio is the share of the highest value below which an offer counts as having none: own
+// would overflow, and the sweep never end.
+const leastRatio = 1e-300
+
 // enterValued lists the contenders that have a value, the highest first. Offers of equal
 // posteriors and values are one.
 func (s *scratch) enterValued(offers []learn.Candidate) {
@@ -135,6 +140,9 @@ func (s *scratch) enterValued(offers []learn.Candidate) {
 	for place, i := range s.order {
 		d, value := &s.posteriors[i].derive().density, offers[i].Value
 		if n := len(s.contenders); n > 0 {
+			if value/s.contenders[0].value < leastRatio {
+				break
+			}
 			if c := &s.contenders[n-1]; c.value == value && c.alpha == d.alpha && c.beta == d.beta {
 				c.count++
 				continue

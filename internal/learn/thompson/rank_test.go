@@ -179,3 +179,20 @@ func BenchmarkRank(b *testing.B) {
 		}
 	}
 }
+
+// A request may have any value from 0 on. Products and ratios of such values underflow.
+func TestRankEndsWithExtremeValues(t *testing.T) {
+	values := []float64{0, 5e-324, 1e-320, 1e-200, 1, 1e200, math.MaxFloat64}
+	for _, s := range []shapes{{1, 1}, {0.01, 0.5}, {1e-9, 30}} {
+		for _, a := range values {
+			for _, b := range values {
+				view, req := rankOf(t, []valued{{s, a}, {shapes{1, 1}, b}})
+				for range 5 {
+					if out := view.Rank(req, nil); !(math.Abs(out[0].Propensity+out[1].Propensity-1) < 1e-6) {
+						t.Fatalf("%v with the values %v and %v: got %v, want propensities that add up to 1", s, a, b, out)
+					}
+				}
+			}
+		}
+	}
+}

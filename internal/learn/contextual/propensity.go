@@ -57,7 +57,7 @@ func propensities(memory []contender, offers []normal, candidates []learn.Candid
 	}
 	finest := (y - low) / mostPanels
 	for y > low {
-		next := max(min(panelEnd(c, y), y-finest), low)
+		next := max(min(panelEnd(c, y), y-finest, math.Nextafter(y, low)), low) // y-finest may round to y
 		for i := joined; i < len(c); i++ {
 			if c[i].high > next {
 				c[joined], c[i] = c[i], c[joined]
@@ -73,6 +73,10 @@ func propensities(memory []contender, offers []normal, candidates []learn.Candid
 	for i := range c {
 		c[i].wins *= c[i].scale
 		total += c[i].wins
+	}
+	if !(total > 0) { // rounding left nothing of the densities
+		first(candidates, out)
+		return memory
 	}
 	for i := range c {
 		out[c[i].offer].Propensity = c[i].wins / total

@@ -76,3 +76,24 @@ func TestPropensitiesOfExtremes(t *testing.T) {
 		}
 	}
 }
+
+// All draws of an offer that is sure to succeed are within a few numbers on the axis.
+func TestPropensityOfASureOffer(t *testing.T) {
+	for mean := 25.0; mean < 40; mean += 0.05 {
+		for _, value := range []float64{0.5, 0.1, 1e-3, 1e-6} {
+			out := []learn.RankScore{{Score: 1}, {}}
+			propensities(nil, []normal{{mean, 1.25}, {-20, 0.5}}, []learn.Candidate{{Value: value}, {Value: 1}}, out)
+			if out[0].Propensity+out[1].Propensity != 1 {
+				t.Errorf("log-odds %v, value %v: got %v, want propensities that add up to 1", mean, value, out)
+			}
+		}
+	}
+}
+
+func TestPropensityOfRatesThatRoundToZero(t *testing.T) {
+	out := make([]learn.RankScore, 2)
+	propensities(nil, []normal{{-800, 1}, {-708, 1}}, []learn.Candidate{{Value: 2}, {Value: 1}}, out)
+	if sum := out[0].Propensity + out[1].Propensity; !(math.Abs(sum-1) < 1e-9) {
+		t.Errorf("got %v, want propensities that add up to 1", out)
+	}
+}

@@ -211,3 +211,22 @@ func TestNumbersOfOffersThatMeanNothing(t *testing.T) {
 		}
 	}
 }
+
+// A score that holds a view sees newer rows of offers, with terms that the view does not know.
+func TestAnOlderViewExplainsNewerTerms(t *testing.T) {
+	l, err := New(learn.Spec{}, nil)
+	older := must(t, l, err).Publish()
+	for _, price := range []float64{10, 20} {
+		l.Observe(&learn.Example{OfferID: "a", Offer: number("price", price), Weight: 1})
+	}
+	l.Publish()
+	var res learn.Result
+	older.Score(&learn.Request{OfferID: "a", Offer: number("price", 10), Explain: true}, &res)
+	z := res.Baseline
+	for _, e := range res.Explanations {
+		z += e.Value
+	}
+	if got := learn.Sigmoid(z); math.Abs(got-res.Score) > 1e-6 {
+		t.Errorf("got explanations of the score %v, want %v", got, res.Score)
+	}
+}

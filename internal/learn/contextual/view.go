@@ -308,8 +308,9 @@ func (v *view) explain(s *scratch, req *learn.Request, res *learn.Result) {
 			constant += float64(r.terms.cells[0].w)
 			s.terms = v.traits.terms(r.first, req.Offer, s.terms[:0])
 			for _, f := range s.terms[1:] {
-				if int(f.at) < len(r.terms.cells) {
-					constants[(f.at-1)/termKinds] += float64(r.terms.cells[f.at].w) * f.x
+				// The row may be newer than the view, and have further attributes.
+				if k := int(f.at-1) / termKinds; k < len(constants) && int(f.at) < len(r.terms.cells) {
+					constants[k] += float64(r.terms.cells[f.at].w) * f.x
 				}
 			}
 		}

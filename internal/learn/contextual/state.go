@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn/encode"
@@ -368,10 +369,10 @@ func readAttributes(r *wire.Reader) []attributeDoc {
 	out := make([]attributeDoc, r.Count(7))
 	for i := range out {
 		a := &out[i]
-		a.Name, a.Missing, a.Number, a.Count = r.String(), int32(r.Uvarint()), int32(r.Uvarint()), r.Uvarint()
+		a.Name, a.Missing, a.Number, a.Count = strings.Clone(r.String()), int32(r.Uvarint()), int32(r.Uvarint()), r.Uvarint()
 		a.Sample, a.Knots = readFloats(r), readFloats(r)
 		for range r.Count(2) {
-			a.Values = append(a.Values, valueDoc{r.String(), int32(r.Uvarint())})
+			a.Values = append(a.Values, valueDoc{strings.Clone(r.String()), int32(r.Uvarint())})
 		}
 	}
 	return out

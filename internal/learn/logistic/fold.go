@@ -32,8 +32,10 @@ func (d *design) fold(m *model) *table {
 			b.bias += shift
 			average -= shift
 		}
+		// A score skips a pair if the table lacks one of its fields.
+		paired := slices.ContainsFunc(m.cfg.crosses.Pairs, func(p encode.Pair) bool { return p.First == c.name || p.Second == c.name })
 		for _, v := range c.values {
-			if w := m.w[d.n+int(c.index[v])]; w != 0 || shift != 0 || c.crossed {
+			if w := m.w[d.n+int(c.index[v])]; w != 0 || shift != 0 || c.crossed || paired {
 				b.category(c.name, v, w-shift)
 			}
 		}

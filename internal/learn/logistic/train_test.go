@@ -379,3 +379,23 @@ func TestCodesOfAnImportStayCategories(t *testing.T) {
 		t.Error("a number that was sent as text for a while stays a category")
 	}
 }
+
+// Two fields that mean something only together have no weights of their own under l1.
+func TestL1LeavesTheFieldsOfAPair(t *testing.T) {
+	var src list
+	for i := range 4000 {
+		a, b := i%2, i/2%2
+		row := decision.Row{text("a", fmt.Sprint("v", a)), text("b", fmt.Sprint("v", b))}
+		src = append(src, learn.Example{ID: decision.InteractionID{Index: uint64(i)}, Row: row, Positive: a == b, Weight: 1})
+	}
+	tab, trained := train(t, `{"l1":0.01,"crosses":[["a","b"]]}`, src, 1)
+	exported, err := tab.json()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, l := range []learn.Learner{&learner{tab}, mustNew(t, string(exported))} {
+		if yes, no := score(l, src[0].Row).Score, score(l, src[1].Row).Score; yes-no < 0.5 {
+			t.Errorf("got the scores %v and %v with an AUC of %v, want them far apart", yes, no, trained.Metrics.AUC)
+		}
+	}
+}

@@ -34,7 +34,8 @@ type Sizer interface {
 	Bytes() int
 }
 
-// RangeChecker is a learner whose state can have finite numbers that overflow when it learns on.
+// RangeChecker is a learner that can be given a state that does not last: its numbers overflow when
+// it learns on, or its binary form does not load as it was.
 type RangeChecker interface {
 	// CheckRange refuses such a state. It accepts every state that learning makes.
 	CheckRange() error

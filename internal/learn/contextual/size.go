@@ -95,6 +95,11 @@ func (l *Learner) CheckRange() (err error) {
 			return decision.Invalid("modelState.factors", "must be numbers from %v to %v, got %g", minFactor, maxFactor, factors[i])
 		}
 	}
+	for _, in := range slices.Concat(l.customer.inputs, l.traits.inputs) {
+		if len(in.values) != len(in.arrived) || !slices.IsSorted(in.arrived) {
+			return decision.Invalid("modelState", "the values of %.64q must be distinct, and in the order of their features", in.name)
+		}
+	}
 	check := func(r *row) {
 		for _, numbers := range [...][]float64{{r.n}, r.w, r.c, r.q} {
 			if i := slices.IndexFunc(numbers, func(x float64) bool { return math.Abs(x) > maxNumber }); i >= 0 && err == nil {

@@ -3,6 +3,7 @@ package logistic
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -61,6 +62,16 @@ func (l *learner) ResetInput(name string) bool {
 	next.fields = slices.Delete(slices.Clone(next.fields), i, i+1)
 	l.table = &next
 	return true
+}
+
+// CheckRange implements learn.RangeChecker: Load refuses a field with the name of a category.
+func (l *learner) CheckRange() error {
+	for i := range l.table.fields {
+		if name := l.table.fields[i].name; strings.Contains(name, "=") {
+			return decision.Invalid("modelState", `ranges, averages and deviations must be of fields, without "=", got %.64q`, name)
+		}
+	}
+	return nil
 }
 
 // Bytes implements learn.Sizer.

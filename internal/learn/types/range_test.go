@@ -45,3 +45,21 @@ func TestAStateOfAClientDoesNotOverflow(t *testing.T) {
 		}
 	}
 }
+
+// The binary forms of these states cannot be loaded, or give another model.
+func TestAStateOfAClientOutlastsASnapshot(t *testing.T) {
+	const values = `{"attributes":[{"name":"a","missing":1,"values":[{"value":"x","feature":%d},{"value":%q,"feature":%d}]}],"traits":[{}]}`
+	for state, typ := range map[string]decision.ModelType{
+		`{"weights":{"a=b":1},"averages":{"a=b":1}}`: decision.LogisticRegression,
+		`{"ranges":{"a=b":{"low":0}}}`:               decision.LogisticRegression,
+		fmt.Sprintf(values, 2, "x", 3):               decision.ContextualBandit,
+		fmt.Sprintf(values, 3, "y", 2):               decision.ContextualBandit,
+	} {
+		if _, err := table[typ].New(learn.Spec{Type: typ}, []byte(state)); err != nil {
+			t.Errorf("%s in the log: %v", state, err)
+		}
+		if _, err := table[typ].NewOfRequest(learn.Spec{Type: typ}, []byte(state)); err == nil {
+			t.Errorf("%s in a request: got no error", state)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package boosted
 
 import (
+	"cmp"
 	"math"
 	"math/bits"
 	"strconv"
@@ -155,7 +156,7 @@ func readSets(block map[string]string) ([][]int32, error) {
 		}
 	})
 	if err != nil || large != nil {
-		return nil, firstError(err, large)
+		return nil, cmp.Or(err, large)
 	}
 	sets := make([][]int32, n)
 	for i := range sets {
@@ -168,13 +169,6 @@ func readSets(block map[string]string) ([][]int32, error) {
 		}
 	}
 	return sets, nil
-}
-
-func firstError(a, b error) error {
-	if a != nil {
-		return a
-	}
-	return b
 }
 
 // list gives the n numbers of a key to set; finite refuses infinities.

@@ -162,7 +162,7 @@ const maxKey = 255
 
 // Key returns the key of the model that a model is upgraded to, {key}-{type},
 // with -2, -3 and so on behind it until it is not taken. A key that would be too
-// long is shortened in front.
+// long loses the end of {key}.
 func Key(key string, to decision.ModelType, taken func(string) bool) string {
 	for n := 1; ; n++ {
 		suffix := "-" + string(to)

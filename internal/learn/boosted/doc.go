@@ -29,8 +29,8 @@
 // that some split uses; with the result's baseline they add up to raw.
 //
 // Training runs in a worker of its own: NewEncoder profiles the rows of a source,
-// Encode writes them in the worker's form, and State joins the model text that
-// comes back with the columns it was trained on. Scoring and Encode read a row
+// Each gives them in the worker's form, and State joins the model text that
+// comes back with the columns it was trained on. Scoring and Each read a row
 // by the same code, so that both map text to the same codes.
 //
 // Cost: a score is one walk over the row, one pass over the model's distinct

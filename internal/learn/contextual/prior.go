@@ -4,8 +4,8 @@ import (
 	"math"
 )
 
-// The groups of rows, by trait: what all offers share, an offer's own, and two
-// for each attribute of offers.
+// The groups of rows, by trait: what all offers share, an offer's own, and one
+// for each kind of feature of each attribute of offers.
 const (
 	groupShared = iota
 	groupOffer

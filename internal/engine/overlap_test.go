@@ -45,7 +45,7 @@ func TestATrainingDoesNotInstallAnUndoneImport(t *testing.T) {
 		must2(n.Outcomes.UndoImport(n.ctx, n.w(), "july"))
 		return time.Now()
 	})
-	if _, _, err := own.Train(n.ctx, n.w(), m.ID, nil); decision.KindOf(err) != decision.KindConflict {
+	if _, _, err := own.Train(n.ctx, n.w(), m.ID); decision.KindOf(err) != decision.KindConflict {
 		t.Errorf("got %v, want a conflict", err)
 	}
 	n.train(m.ID)

@@ -190,6 +190,9 @@ func (sh *shard) take(c *chunk, window decision.Time) {
 		if !part {
 			v := viewOf(c, at)
 			sh.enter(sh.keyOf(&v), place{c.slot, uint32(at)})
+			if v.erased() { // after enter, which drops the decision that it had replaced
+				sh.drop(&v, c, at)
+			}
 			c.charge(sh.store.account(v.tenant), to-charged+indexCost) // with the parts before it
 			charged = to
 		}

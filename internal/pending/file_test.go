@@ -2,6 +2,7 @@ package pending
 
 import (
 	"bytes"
+	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -161,5 +162,21 @@ func TestAnotherNodeIsAskedOnce(t *testing.T) {
 	}
 	if _, err := ReadAnswer(string(answer[:len(answer)-1]), 3); err == nil {
 		t.Error("a broken answer was taken")
+	}
+}
+
+func TestAnErasedDecisionStaysAwayAfterARestart(t *testing.T) {
+	s, all := filled(t, 2)
+	s.EraseFunc("", func(_, customer string, _ decision.Time) bool { return customer == all[0].CustomerID })
+	again, path := emptyStore(), filepath.Join(t.TempDir(), "pending")
+	if err := errors.Join(s.Save(path), again.Load(path)); err != nil {
+		t.Fatal(err)
+	}
+	if moved, err := ReadMoved(string(allOf(again)), 1, "t1"); err != nil || len(moved) != 1 {
+		t.Errorf("%d decisions move with the tenant, %v, want 1", len(moved), err)
+	}
+	wantEnded(t, again, all[1].At+hour, 1)
+	if got := again.Stats(); got.Decisions != 0 || got.Bytes != 0 {
+		t.Errorf("stats at the end are %+v, want none", got)
 	}
 }

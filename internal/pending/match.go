@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/wire"
@@ -158,6 +159,10 @@ func (sh *shard) erase(c *chunk, erased func(tenantID, customerID string, at dec
 		at = to
 	}
 }
+
+// erased reports whether erase has cleared the decision: any other has a count of offers. The view must
+// not have been read further than its head.
+func (v view) erased() bool { return strings.TrimLeft(v.body.Rest(), "\x00") == "" }
 
 // Due are decisions whose windows have ended, and of these the silent ones: without an
 // outcome that labels them.

@@ -99,8 +99,8 @@ func (c *chunk) write(w io.Writer, shard int, window decision.Time) error {
 
 // Load takes up the decisions of a file that Save wrote, as many as there is room for,
 // and removes it: a later crash must not bring back decisions that ended meanwhile. It
-// comes before any other use of the store. A file that is damaged gives the decisions
-// before the damage, and an error.
+// comes before any other use of the store. A file that is damaged or too large gives the
+// decisions up to there, and an error.
 func (s *Store) Load(path string) error {
 	expected := os.Remove(path+expectedEnding) == nil
 	f, err := os.Open(path)
@@ -153,7 +153,7 @@ func (s *Store) readChunk(r io.Reader) (ok bool, err error) {
 		return false, fmt.Errorf("a chunk of %d bytes has the checksum %08x, want %08x", size, sum, binary.LittleEndian.Uint32(head[20:]))
 	}
 	if s.used.Load()+int64(size) > s.options.Bytes {
-		return true, nil // the bound is lower than it was
+		return false, fmt.Errorf("they need more than the %d bytes of memory that decisions have now", s.options.Bytes)
 	}
 	s.shards[shard].take(c, window)
 	return true, nil

@@ -35,3 +35,15 @@ func TestDeletedDecisionsAreALoss(t *testing.T) {
 		t.Errorf("got %v, then %v; want an error once", first, second)
 	}
 }
+
+func TestDecisionsWithoutRoomAreALoss(t *testing.T) {
+	s, all := filled(t, 5000)
+	path := filepath.Join(t.TempDir(), "pending")
+	if err := s.Save(path); err != nil {
+		t.Fatal(err)
+	}
+	small := New(Options{Node: "n1", Bytes: 256 << 10, TenantBytes: 256 << 10})
+	if err := small.Load(path); err == nil || small.Stats().Decisions == 0 {
+		t.Errorf("Load() took %d of %d decisions, %v, want some and an error", small.Stats().Decisions, len(all), err)
+	}
+}

@@ -138,7 +138,7 @@ func (c *Config) connection(password string, d *endpoint.Dialer) (*pgx.ConnConfi
 	cc.Host, cc.Port, cc.Database, cc.User, cc.Password = c.Host, c.Port, c.Database, c.User, password
 	cc.TLSConfig, cc.Fallbacks, cc.ConnectTimeout = c.tls(), nil, connectTimeout
 	cc.SSLNegotiation, cc.KerberosSrvName, cc.KerberosSpn = "", "", ""
-	cc.RuntimeParams = map[string]string{"application_name": "praetor"}
+	cc.RuntimeParams = map[string]string{"application_name": "praetor", "client_encoding": "UTF8"}
 	cc.ValidateConnect, cc.AfterConnect = nil, nil
 	cc.MaxProtocolMessageBodyLen = warehouse.MaxRow
 	cc.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend { return pgproto3.NewFrontend(&meter{from: r}, w) }

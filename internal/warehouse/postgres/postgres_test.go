@@ -509,3 +509,18 @@ func FuzzBind(f *testing.F) {
 		}
 	})
 }
+
+// Queries and their rows are UTF-8, whatever the database stores.
+func TestADatabaseInAnotherEncoding(t *testing.T) {
+	l := newLab(t)
+	l.server.Exec(t, `DROP DATABASE IF EXISTS latin`, `CREATE DATABASE latin ENCODING 'LATIN1' TEMPLATE template0`)
+	l.config.Database = "latin"
+	l.rows[1].SQL += ` WHERE chr(246) = 'ö'`
+	table, err := l.observe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := table.Reading.Credited; got != 1 {
+		t.Errorf("%d rewards are credited, want 1", got)
+	}
+}

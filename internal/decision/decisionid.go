@@ -13,8 +13,7 @@ import (
 //	seconds  4 bytes   Unix time of the decision
 //	random   7 bytes
 //
-// Two decisions that a node makes within a second are the same with a probability of
-// 2⁻⁵⁶.
+// Package pending replaces the last 2 random bytes by a mark of the family.
 type DecisionID struct {
 	Node    uint32
 	Seconds uint32

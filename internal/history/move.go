@@ -128,7 +128,8 @@ func (b *Batch) Import(tenant uint32, key, value string) error {
 type Admit func(shift decision.Time, loss float64) error
 
 // Adopt makes a tenant what a store was captured with that had one tenant alone; its entries were
-// imported. An error means that nothing was changed. Without admit its times stay as they are.
+// imported. After an error the tenant must be dropped: some of its customers may be on disk.
+// Without admit its times stay as they are.
 func (b *Batch) Adopt(tenant uint32, capture io.Reader, admit Admit) error {
 	if b.err != nil {
 		return b.err

@@ -18,7 +18,7 @@ type offers struct {
 	// number holds while it does not change.
 	reused atomic.Uint64
 
-	mu     sync.RWMutex  // guards ids and byNumber against the writer
+	mu     sync.RWMutex  // guards ids against the writer
 	ids    pages[string] // by number, empty for a free one
 	number []*offer      // by number, the writer's alone
 }

@@ -157,13 +157,16 @@ type making struct {
 	bare, degraded bool
 }
 
+// Why a decision has no place.
+const noChoice, excess = -1, -2
+
 // loader gathers records.
 type loader struct {
 	options   Options
 	log       Log
 	decisions []evaluate.Decision
 	makings   []making            // of the decisions
-	seen      map[key]int         // the place in decisions, or −1
+	seen      map[key]int         // the place in decisions, noChoice or excess
 	origins   map[string][]origin // by id; under clients' ids also of decisions that are not wanted
 	families  map[string]string   // by the model's id
 	outcomes  map[string][]outcome
@@ -244,18 +247,22 @@ func (l *loader) wanted(r *decisionlog.Record) bool {
 
 func (l *loader) decide(r *decisionlog.Record) {
 	k, choice := key{r.DecisionID, r.Family}, r.Chosen()
-	if i, again := l.seen[k]; again {
+	if i, again := l.seen[k]; i == noChoice && choice >= 0 {
+		l.log.NoChoice--
+		l.log.Repeated++
+	} else if again {
 		l.log.Repeated++
 		if i >= 0 && choice >= 0 && int64(r.At) >= l.decisions[i].At {
 			l.decisions[i], l.makings[i] = decisionOf(r, choice)
 		}
 		return
 	}
-	l.seen[k] = -1
 	switch {
 	case choice < 0:
+		l.seen[k] = noChoice
 		l.log.NoChoice++
 	case len(l.decisions) == l.options.Max:
+		l.seen[k] = excess
 		l.log.Excess++
 	default:
 		l.seen[k] = len(l.decisions)

@@ -285,3 +285,14 @@ func TestNoOutcomeHidesACost(t *testing.T) {
 		}
 	}
 }
+
+// A client scores a customer and then ranks offers, under one id of its own.
+func TestAScoreDoesNotHideTheRankingOfItsID(t *testing.T) {
+	records := [][]byte{choose("own", 1, func(d *decisionlog.Decision) { d.Choice = -1 }), choose("own", 2), respond(1, "own", "a", "click", decision.Positive, 3)}
+	for range 2 {
+		if all, log := load(t, write(t, records...), Options{}); all["own"].Reward != 1 || log.NoChoice != 0 || log.Repeated != 1 {
+			t.Errorf("log %+v, want the ranking with its reward", log)
+		}
+		slices.Reverse(records)
+	}
+}

@@ -349,6 +349,9 @@ func (l *loader) join() {
 		d := &l.decisions[i]
 		if l.reward(d) {
 			kept = append(kept, *d)
+			if l.makings[i].bare {
+				l.log.Bare++
+			}
 		}
 	}
 	l.decisions = kept
@@ -366,9 +369,6 @@ func (l *loader) countMakings() {
 	models := map[Model]int{}
 	for _, m := range l.makings {
 		models[m.model]++
-		if m.bare {
-			l.log.Bare++
-		}
 		if m.degraded {
 			l.log.Degraded++
 		}

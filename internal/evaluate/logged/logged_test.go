@@ -296,3 +296,11 @@ func TestAScoreDoesNotHideTheRankingOfItsID(t *testing.T) {
 		slices.Reverse(records)
 	}
 }
+
+func TestDecisionsThatAreLeftOutAreNotBare(t *testing.T) {
+	bare := func(d *decisionlog.Decision) { d.Features = nil }
+	path := write(t, choose("x", 1, bare), choose("y", 2, bare), choose("z", 3), respond(1, "z", "a", "click", decision.Positive, 4))
+	if _, log := load(t, path, Options{Answered: true}); log.Bare != 0 || log.Decisions != 1 {
+		t.Errorf("%d of %d decisions are bare, want 0 of 1", log.Bare, log.Decisions)
+	}
+}

@@ -324,7 +324,9 @@ function readError(response: Response, text: string): ApiError {
   const retryAfter = after !== null && /^\d+$/.test(after) ? Number(after) : undefined;
   const requestId = response.headers.get("X-Request-Id") ?? "";
   try {
-    const { error, meta } = JSON.parse(text) as { error: Partial<Schemas["ErrorBody"]> & { message: string }; meta?: { request_id: string } };
+    const answer = JSON.parse(text);
+    // A bulk request has an error for each outcome.
+    const { error, meta } = (answer.errors?.[0] ?? answer) as { error: Partial<Schemas["ErrorBody"]> & { message: string }; meta?: { request_id: string } };
     if (typeof error.message === "string") {
       const id = error.requestId ?? meta?.request_id ?? requestId;
       return new ApiError(response.status, error.code ?? "", error.message, error.reason ?? "", id, error.details ?? [], retryAfter);

@@ -55,3 +55,9 @@ test("a reward of NaN or null is refused", async () => {
   await assert.rejects(client.reward("id", { token: "t" }, null), /null, which would count as 1/);
   assert.equal(sent.length, 0);
 });
+
+test("a bulk request that fails whole has the error of its first outcome", async () => {
+  const body = JSON.stringify({ errors: [{ index: 0, error: { code: "CONFLICT", reason: "idempotency_key_reused", message: "used" } }] });
+  const client = new Client({ url: "http://n1.test", fetch: async () => new Response(body, { status: 422 }) });
+  await assert.rejects(client.request("post", "/api/v1/respond/bulk"), { message: "422 CONFLICT: used", reason: "idempotency_key_reused" });
+});

@@ -26,7 +26,7 @@
 //     that assigned them; every node adds them to the Customers of the experiment,
 //  3. a change of the split goes through the log; every node applies it at the same
 //     place, computes with Carry which of the customers the new split would move,
-//     and merges these into the Kept customers, which Plan.Assign asks first,
+//     and merges these into the Sticky customers, which Plan.Assign asks first,
 //  4. customers who are reported with an earlier split are carried when they are.
 //
 // Only customers whom a change would move are kept, as 8 bytes each without their
@@ -38,8 +38,8 @@
 // A node that crashes before it replicated whom it served last has forgotten them.
 //
 // What is bounded: a Seen set takes about a million customers and 11 MB, and
-// Customers take MaxKept and 16 MB; further ones follow the new split at the next
-// change, and are counted. At most MaxKept customers are kept, and those beyond
+// Customers take MaxSticky and 16 MB; further ones follow the new split at the next
+// change, and are counted. At most MaxSticky customers are kept, and those beyond
 // are counted by With. Two customers whose 64-bit hashes are equal share their
 // fate; with a million kept, another customer is taken for one of them with a
 // chance of 5·10^−14.

@@ -113,7 +113,7 @@ func (t *Tracker) Events() int { return t.events }
 
 // Counts returns about how many counts its table has, with those that forgetting would add.
 func (t *Tracker) Counts() int {
-	n := len(t.table.cells) + len(t.table.young) + len(t.table.visits.classes) + len(t.table.visits.timed) + 3*t.table.strata.mostOverlaps(t.events)
+	n := len(t.table.cells) + 3*t.table.strata.mostOverlaps(t.events)
 	if t.table.days != nil {
 		n += len(t.table.days.counts)
 	}

@@ -675,7 +675,7 @@ def _checked(
     try:
         scores = yield from _scores(session, made["id"], sample, Columns(None, None, []))
         portable.compare(scores["score"].to_numpy(), expected, sample.index, tolerance)
-    except (ModelDiffers, PraetorError):
+    except Exception:  # also a sample that cannot be sent
         yield from session.call("DELETE", _model(made["id"]))
         raise
     return made

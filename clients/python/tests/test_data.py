@@ -512,3 +512,11 @@ def test_a_sorted_history_is_warned_of(client: Client, by: list[str]) -> None:
         client.record(frame, "y", time="day", model=model)
     want = [] if by in ([], ["day"]) else [f"the rows are sorted by {'y' if 'y' in by else by[0]}"]
     assert [str(w.message).partition(";")[0] for w in got if w.category is UserWarning] == want
+
+
+def test_a_model_that_cannot_be_checked_does_not_stay(client: Client, calls: pd.DataFrame) -> None:
+    fitted = lightgbm.LGBMClassifier(n_estimators=3, verbose=-1, n_jobs=1).fit(calls[NUMBERS], calls["y"] == "yes")
+    with pytest.raises(ValueError, match="infinite"):
+        client.from_lightgbm(fitted, calls[NUMBERS].head(5).assign(age=np.inf), "unchecked")
+    with pytest.raises(PraetorError, match="404"):
+        client.model("unchecked")

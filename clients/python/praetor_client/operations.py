@@ -640,7 +640,7 @@ def from_sklearn(session: Session, /, pipeline: Any, sample: pd.DataFrame, key: 
     portable.name_the_success(pipeline)
     expected = pipeline.predict_proba(sample)[:, 1]
     config = {"crosses": [], **(members.pop("config", None) or {})}
-    body = _given(key=key, name=key, modelType="logistic_regression", modelState=state, config=config, **members)
+    body = _given(key=key, modelType="logistic_regression", modelState=state, config=config, **members)
     return (yield from _checked(session, MODELS, body, sample, expected, 1e-9))
 
 
@@ -648,7 +648,7 @@ def from_lightgbm(session: Session, /, booster: Any, sample: pd.DataFrame, key: 
     """Brings a LightGBM model over, a Booster or an LGBMClassifier, if it scores the `sample` alike."""
     portable.name_the_success(booster)
     booster = getattr(booster, "booster_", booster)
-    body = _given(key=key, name=key, format="lightgbm_text", model=booster.model_to_string(), **members)
+    body = _given(key=key, format="lightgbm_text", model=booster.model_to_string(), **members)
     try:
         return (yield from _checked(session, f"{MODELS}/import", body, sample, booster.predict(sample), 1e-9))
     except ModelDiffers as differs:
@@ -660,7 +660,7 @@ def from_lightgbm(session: Session, /, booster: Any, sample: pd.DataFrame, key: 
 def from_xgboost(session: Session, /, booster: Any, sample: pd.DataFrame, key: str, **members: Any) -> Steps[JSON]:
     """Brings an XGBoost model over, a Booster or an XGBClassifier, if it scores the `sample` alike."""
     document, expected = portable.xgboost_document(booster, sample)
-    body = _given(key=key, name=key, format="xgboost_json", **members)
+    body = _given(key=key, format="xgboost_json", **members)
     body["model"] = document
     # XGBoost computes in float32.
     return (yield from _checked(session, f"{MODELS}/import", body, sample, expected, 1e-5))
@@ -671,7 +671,7 @@ def _checked(
 ) -> Steps[JSON]:
     if not len(sample):
         raise ValueError("the sample has no rows to compare the scores of")
-    made: JSON = yield from session.call("POST", path, body)
+    made: JSON = yield from session.call("POST", path, {"name": body["key"]} | body)
     try:
         scores = yield from _scores(session, made["id"], sample, Columns(None, None, []))
         portable.compare(scores["score"].to_numpy(), expected, sample.index, tolerance)

@@ -520,3 +520,13 @@ def test_a_model_that_cannot_be_checked_does_not_stay(client: Client, calls: pd.
         client.from_lightgbm(fitted, calls[NUMBERS].head(5).assign(age=np.inf), "unchecked")
     with pytest.raises(PraetorError, match="404"):
         client.model("unchecked")
+
+
+def test_an_imported_model_may_have_a_name(client: Client, calls: pd.DataFrame) -> None:
+    inputs, label = calls[NUMBERS].head(200), calls["y"].head(200) == "yes"
+    for bring, model in (
+        (client.from_sklearn, LogisticRegression(max_iter=2000)),
+        (client.from_lightgbm, lightgbm.LGBMClassifier(n_estimators=3, verbose=-1, n_jobs=1)),
+        (client.from_xgboost, xgboost.XGBClassifier(n_estimators=3, n_jobs=1)),
+    ):
+        assert bring(model.fit(inputs, label), inputs, bring.__name__, name="Calls")["name"] == "Calls"

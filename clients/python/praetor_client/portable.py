@@ -55,9 +55,9 @@ def _parts(steps: list[Any], columns: list[str]) -> list[Part]:
         return [(*_pair(steps), columns)]
     parts: list[Part] = []
     for name, transformer, selected in steps[0].transformers_:
-        if transformer != "drop":
+        if transformer != "drop" and (fields := _selected(name, columns, selected)):  # one without columns is not fitted
             inner = [step for _, step in transformer.steps] if hasattr(transformer, "steps") else [transformer]
-            parts.append((*_pair(inner), _selected(name, columns, selected)))
+            parts.append((*_pair(inner), fields))
     return parts
 
 

@@ -530,3 +530,8 @@ def test_an_imported_model_may_have_a_name(client: Client, calls: pd.DataFrame) 
         (client.from_xgboost, xgboost.XGBClassifier(n_estimators=3, n_jobs=1)),
     ):
         assert bring(model.fit(inputs, label), inputs, bring.__name__, name="Calls")["name"] == "Calls"
+
+
+def test_an_encoder_without_columns_is_skipped(client: Client, calls: pd.DataFrame) -> None:
+    columns = ColumnTransformer([("numbers", StandardScaler(), NUMBERS), ("categories", make_pipeline(SimpleImputer(), OneHotEncoder()), [])])
+    client.from_sklearn(make_pipeline(columns, LogisticRegression()).fit(calls[NUMBERS], calls["y"]), calls[NUMBERS].head(20), "no-categories")

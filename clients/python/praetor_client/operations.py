@@ -61,7 +61,7 @@ def _offer(offer: Any) -> JSON:
 def request(session: Session, /, method: str, path: str, body: Any = None, query: Attributes | None = None) -> Steps[Any]:
     """Calls any route of the API, such as request("GET", "/api/v1/alerts"). An export comes as text."""
     keyed = path in ("/api/v1/respond", "/api/v1/capture") and isinstance(body, Mapping) and bool(body.get("idempotencyKey"))
-    return (yield from session.call(method, path, plain(body), query, outcomes=keyed))
+    return (yield from session.call(method.upper(), path, plain(body), query, outcomes=keyed))
 
 
 # Decisions

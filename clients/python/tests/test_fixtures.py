@@ -83,3 +83,12 @@ def test_fixture(case: dict[str, Any], kind: type, monkeypatch: pytest.MonkeyPat
             assert not script.exchange, "requests are missing"
 
     asyncio.run(play())
+
+
+def test_a_read_in_lower_case_waits_for_the_last_write() -> None:
+    def answer(request: httpx.Request) -> httpx.Response:
+        return httpx.Response(200, headers={"X-Applied-Index": "7"}, json=dict(request.headers))
+
+    client = Client(NODES, transport=httpx.MockTransport(answer))
+    client.request("post", "/api/v1/algorithm-models", {})
+    assert client.request("get", "/api/v1/algorithm-models").get("x-min-index") == "7"

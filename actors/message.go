@@ -35,6 +35,7 @@ type Rules struct {
 	Terms        bool // command.LevelTerms
 	LateNumbers  bool // command.LevelLateNumbers
 	CrossHash    bool // command.LevelCrossHash
+	Smooth       bool // command.LevelSmooth
 }
 
 // Replay is outcomes to be observed again, in log order.

@@ -258,6 +258,9 @@ func (a *modelActor) follow(r Rules) {
 	if l, ok := a.learner.(interface{ SetCrossHash(bool) }); ok {
 		l.SetCrossHash(r.CrossHash)
 	}
+	if l, ok := a.learner.(interface{ SetSmooth(bool) }); ok {
+		l.SetSmooth(r.Smooth)
+	}
 }
 
 // predict is what the model, as it is, says of an example. A bandit draws its

@@ -164,3 +164,10 @@ func TestNDJSONGoesOnAfterAnEmptyLine(t *testing.T) {
 		t.Errorf("got %q, want two results", got)
 	}
 }
+
+func TestABatchDoesNotIgnoreADryRun(t *testing.T) {
+	a := startAPI(t)
+	path := "/api/v1/algorithm-models/" + a.create(`{"key":"m","name":"m","modelType":"online_learner"}`) + "/score-batch?dryRun="
+	a.must(200, post, path+"false", a.editor, `{"rows":[{"attributes":{}}]}`)
+	a.must(400, post, path+"true", a.editor, `{"rows":[{"attributes":{}}]}`)
+}

@@ -29,6 +29,9 @@ func (s *Server) scoreBatch(rq *request) error {
 	if err != nil {
 		return err
 	}
+	if dry, err := rq.flag("dryRun", false); dry || err != nil {
+		return decision.Invalid("dryRun", "nothing was done: a batch has no dry run; without served=true it counts nowhere, but it may be in the decision log")
+	}
 	if rq.score.request.Explain, err = rq.flag("explain", false); err != nil {
 		return err
 	}

@@ -5874,7 +5874,7 @@ components:
         | `crosses` | `"offer"` | "offer" or up to 100 pairs of fields | pairs of inputs that have weights of their own, so that offers are ranked by customer: the offer with every other input once there are two offers, the pairs listed, or none: `[]` |
         | `l1` | `0` | 0 to 1e+06 | ftrl's penalty on the magnitude of weights |
         | `l2` | `0` | 0 to 1e+06 | ftrl's penalty on the square of weights |
-        | `learningRate` | `0.05` | 1e-09 to 10 | step of an outcome; 0.01 for sgd, 0.02 for adagrad |
+        | `learningRate` | `0.05` | 1e-09 to 10 | step of an outcome; 0.01 for sgd, 0.02 for adagrad. A change leaves the learned weights as they are; so does one of `l1` or `l2`, until a training |
         | `normalize` | `true` | true or false | whether numbers are standardised and categories learned; false by default for a state of given weights |
         | `optimizer` | `"ftrl"` | "sgd", "adagrad" or "ftrl" | how weights move; "sgd" by default without normalize |
 

@@ -23,7 +23,7 @@ func (rq *request) permitOrigin(optimization string) {
 func (s *Server) preflight(ctx *fasthttp.RequestCtx) bool {
 	h := &ctx.Request.Header
 	origin := string(h.Peek("Origin"))
-	if !ctx.IsOptions() || origin == "" || len(h.Peek("Access-Control-Request-Method")) == 0 || s.engine == nil {
+	if !ctx.IsOptions() || origin == "" || len(h.Peek("Access-Control-Request-Method")) == 0 || !s.opened.Load() || s.engine == nil {
 		return false
 	}
 	path, ok := strings.CutPrefix(string(ctx.Path()), prefixV2+"/optimizations/")

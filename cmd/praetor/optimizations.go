@@ -172,7 +172,7 @@ type optimizationsTrain struct {
 	Bias                 map[string]float64 `placeholder:"FACTOR=B" help:"Explore a design factor more; 0 is plain Thompson sampling."`
 }
 
-func (c *optimizationsTrain) Run(ctx limited, env *environment, engine *client.Client, o *api.Optimization) error {
+func (c *optimizationsTrain) Run(ctx context.Context, env *environment, engine *client.Client, o *api.Optimization) error {
 	t, err := engine.Optimizations.Train(ctx, o.ModelID, c.Bias)
 	if err != nil {
 		return err

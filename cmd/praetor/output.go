@@ -36,7 +36,10 @@ func replaceFile(path string, write func(io.Writer) error) error {
 		return err
 	}
 	w := bufio.NewWriter(f)
-	switch err = errors.Join(write(w), w.Flush(), f.Close()); {
+	if err = errors.Join(write(w), w.Flush()); err == nil && part != path {
+		err = f.Sync()
+	}
+	switch err = errors.Join(err, f.Close()); {
 	case part == path:
 		return err
 	case err != nil:

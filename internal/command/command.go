@@ -148,6 +148,9 @@ const LevelCrossHash = 25
 // LevelBegan is the level of InstallTraining.Began.
 const LevelBegan = 26
 
+// LevelSmooth is the level from which a weight does not jump with the learning rate, nor an arm to its prior.
+const LevelSmooth = 26
+
 // LevelSizedUndo is the level from which an undo reads only so many bytes in one entry.
 const LevelSizedUndo = 21
 

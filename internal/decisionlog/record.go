@@ -303,5 +303,5 @@ const SampleSteps = 10_000
 // Sampled reports whether a decision is in a sample of a percentage. It depends on
 // the id alone, so that all nodes agree.
 func Sampled(decisionID string, percent float64) bool {
-	return float64(hash.Murmur(hash.Of(decisionID))%SampleSteps) < percent*(SampleSteps/100)
+	return float64(hash.Murmur(hash.Of(decisionID))%SampleSteps) < math.Round(percent*(SampleSteps/100))
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/praetor-engine/praetor/internal/durable"
 )
 
 // shippedName is the file in the log's directory that names, a line each, the complete files
@@ -51,7 +53,7 @@ func (l *Log) Ship(ctx context.Context, send func(tenant, name string, read func
 			continue // it may have had what is to be erased
 		}
 		shipped = append(shipped, path)
-		if err := errors.Join(os.WriteFile(list+endTemp, []byte(strings.Join(shipped, "\n")), 0o600), os.Rename(list+endTemp, list)); err != nil {
+		if err := durable.WriteFile(list, list+endTemp, []byte(strings.Join(shipped, "\n"))); err != nil {
 			return err
 		}
 	}
@@ -69,12 +71,10 @@ func (l *Log) erasingIn(path string) bool {
 	if unwritten {
 		return true
 	}
-	for _, kind := range []string{endErase, endUndo, endMissed} {
-		if found, err := filepath.Glob(filepath.Join(l.options.Dir, filepath.Dir(path), "*"+kind)); err != nil || len(found) > 0 {
-			return true
-		}
-	}
-	return false
+	entries, err := entriesOf(filepath.Join(l.options.Dir, filepath.Dir(path)))
+	return err != nil || slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return ownName.MatchString(e.Name()) && slices.Contains([]string{endErase, endUndo, endMissed}, filepath.Ext(e.Name()))
+	})
 }
 
 // completeFiles returns the paths of the complete files below the log's directory.

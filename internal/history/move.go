@@ -128,14 +128,18 @@ func (b *Batch) Import(tenant uint32, key, value string) error {
 type Admit func(shift decision.Time, loss float64) error
 
 // Adopt makes a tenant what a store was captured with that had one tenant alone; its entries were
-// imported. After an error the tenant must be dropped: some of its customers may be on disk.
-// Without admit its times stay as they are.
-func (b *Batch) Adopt(tenant uint32, capture io.Reader, admit Admit) error {
+// imported. An error means that nothing was changed. Without admit its times stay as they are.
+func (b *Batch) Adopt(tenant uint32, capture io.Reader, admit Admit) (err error) {
 	if b.err != nil {
 		return b.err
 	}
 	place := b.image.open(tenant)
 	t := newTenant(tenant, place.space, b.image.disk)
+	defer func() {
+		if err != nil {
+			t.summaries.Drop() // some customers may be on disk
+		}
+	}()
 	from := newImage(*b.limits)
 	d := newCaptureReader(capture, from)
 	d.into = t

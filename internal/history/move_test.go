@@ -76,6 +76,9 @@ func TestMoveToAnotherStore(t *testing.T) {
 	}
 	c.Release()
 	b = to.Begin(entries+3, entries)
+	if b.Adopt(5, bytes.NewReader(captured.Bytes()), func(decision.Time, float64) error { return errors.New("refused") }) == nil {
+		t.Fatal("a tenant that was refused is adopted") // and it must leave nothing for the next try
+	}
 	if err := b.Adopt(5, &captured, nil); err != nil {
 		t.Fatal(err)
 	}

@@ -57,11 +57,19 @@ func Check(s *catalogue.DecisionLog) error {
 		return nil
 	}
 	var p decision.Problems
-	if !(s.SamplePct >= 0 && s.SamplePct <= 100) || s.SamplePct*100 != math.Round(s.SamplePct*100) {
+	if !(s.SamplePct >= 0 && s.SamplePct <= 100) || s.SamplePct != math.Round(s.SamplePct*100)/100 && Level(s) != 0 {
 		p.Addf("samplePct", "must be a percentage from 0 to 100 with at most two decimals, got %v", s.SamplePct)
 	}
 	if !decisionlog.Format(s.Format).Valid() {
 		p.Addf("format", "must be %s or %s, got %.40q", decisionlog.NDJSON, decisionlog.Parquet, s.Format)
 	}
 	return p.Err()
+}
+
+// Level returns the level of the log that a setting needs. Older builds refuse 1.1, as 1.1 × 100 is not 110 in binary.
+func Level(s *catalogue.DecisionLog) uint8 {
+	if s != nil && s.SamplePct*100 != math.Round(s.SamplePct*100) {
+		return 26
+	}
+	return 0
 }

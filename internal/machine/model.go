@@ -319,7 +319,7 @@ func restoreDetails(c, _ any) any {
 func (m *Machine) rules() actors.Rules {
 	level := m.Catalogue.Settings().Level
 	return actors.Rules{
-		Bounded: level >= command.LevelBounded, OfferNumbers: level >= command.LevelOfferNumbers,
+		Bounded: level >= command.LevelBounded, OfferNumbers: level >= command.LevelOfferNumbers, Smooth: level >= command.LevelSmooth,
 		Terms: level >= command.LevelTerms, LateNumbers: level >= command.LevelLateNumbers, CrossHash: level >= command.LevelCrossHash,
 	}
 }

@@ -110,7 +110,7 @@ func (r *Recorder) Track(owner, tenant, model string) *Track {
 	if r.sharedArms[owner] == nil {
 		r.sharedArms[owner] = new(atomic.Int64)
 	}
-	t := &Track{Tenant: tenant, Model: model, sharedArms: r.sharedArms[owner], recorder: r, slot: uint32(slot), hash: mix(r.table.subject(0, 0, tenant))}
+	t := &Track{Tenant: tenant, Model: model, sharedArms: r.sharedArms[owner], recorder: r, slot: uint32(slot), hash: r.table.ofTenant(tenant)}
 	r.slots[slot], r.tracks[model] = t, t
 	return t
 }
@@ -223,7 +223,7 @@ func (r *Recorder) Join(tenant string, o *decision.Outcome, window decision.Time
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	slot := -1
-	hash := mix(r.table.subject(0, 0, tenant))
+	hash := r.table.ofTenant(tenant)
 	if o.ModelID != "" {
 		t := r.tracks[o.ModelID]
 		if t == nil || t.Tenant != tenant {
@@ -331,6 +331,7 @@ func (r *Recorder) note(d *pendingDay, o *decision.Outcome, score float64, posit
 // grow.
 func (r *Recorder) Take(now decision.Time) []Delta {
 	r.table.widen(now)
+	r.table.sweep(now)
 	r.mu.Lock()
 	tracks := slices.Collect(maps.Values(r.tracks))
 	r.mature(now)

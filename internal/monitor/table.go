@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/hash"
 )
 
 // A place holds a served score as a key and a word:
@@ -55,6 +56,7 @@ type table struct {
 	level   atomic.Uint32 // the sample is one of 2^level subjects
 
 	displaced atomic.Uint64 // what fresh scores displaced of the sample
+	swept     atomic.Uint64 // calls of sweep
 }
 
 // newTable returns a table of about size places.
@@ -71,14 +73,7 @@ const (
 
 // subject is the hash of a customer or a decision of a tenant; 0 is none.
 func (t *table) subject(kind, tenant uint64, id string) uint64 {
-	return mix(maphash.String(t.seed, id)^kind^tenant) | 1
-}
-
-// mix is the finaliser of SplitMix64 (Steele, Lea and Flood, OOPSLA 2014).
-func mix(x uint64) uint64 {
-	x = (x ^ x>>30) * 0xBF58476D1CE4E5B9
-	x = (x ^ x>>27) * 0x94D049BB133111EB
-	return x ^ x>>31
+	return hash.Mix(maphash.String(t.seed, id)^kind^tenant) | 1
 }
 
 func (t *table) key(subject uint64, offerID string) uint64 {
@@ -87,7 +82,7 @@ func (t *table) key(subject uint64, offerID string) uint64 {
 		offer = maphash.String(t.seed, offerID)
 	}
 	const low = 1<<sampleBits - 1
-	return mix(subject^bits.RotateLeft64(offer, 17))&^low | subject>>32&low
+	return hash.Mix(subject^bits.RotateLeft64(offer, 17))&^low | subject>>32&low
 }
 
 func inSample(key uint64, level uint32) bool { return key&(1<<level-1) == 0 }
@@ -205,7 +200,7 @@ func (t *table) fill(at decision.Time, level uint32, from uint64) float64 {
 	look := min(len(t.buckets), lookedAt)
 	full := 0
 	for i := range look {
-		b := &t.buckets[(mix(from)+uint64(i))&uint64(len(t.buckets)-1)]
+		b := &t.buckets[(hash.Mix(from)+uint64(i))&uint64(len(t.buckets)-1)]
 		for k := range b {
 			word := b[k].word.Load()
 			if _, within := t.age(word, int64(at)); within && word != 0 && inSample(b[k].check.Load()^word, level) {
@@ -228,6 +223,25 @@ func (t *table) widen(at decision.Time) {
 		t.resize(level, level-1)
 	}
 }
+
+// sweep frees old places before their seconds come round. All are looked at in sweepParts calls.
+func (t *table) sweep(now decision.Time) {
+	const day = 24 * 60 * 60
+	for n := int(t.swept.Add(1) % sweepParts); n < len(t.buckets); n += sweepParts {
+		for i := range places {
+			word := &t.buckets[n][i].word
+			w := word.Load()
+			if age, _ := t.age(w, int64(now)); w != 0 && age > uint64(MaxWindow/1000)+day && age < timeMask-day {
+				word.CompareAndSwap(w, 0)
+			}
+		}
+	}
+}
+
+const sweepParts = 64
+
+// ofTenant is the part of the subjects of a tenant that they share.
+func (t *table) ofTenant(id string) uint64 { return hash.Mix(t.subject(0, 0, id)) }
 
 // find returns the newest score within the window before the time at that was
 // served to the subject for the offer, by the model of the slot or, with a

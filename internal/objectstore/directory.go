@@ -96,8 +96,9 @@ func (d directory) makeFolder(path string) error {
 }
 
 func removeAbandoned(dir string) error {
-	parts, err := filepath.Glob(filepath.Join(dir, ".*.[0-9]*"+partSuffix)) // as Put names them
+	parts, err := fs.Glob(os.DirFS(dir), ".*.[0-9]*"+partSuffix) // as Put names them
 	for _, part := range parts {
+		part = filepath.Join(dir, part)
 		if info, statErr := os.Stat(part); statErr == nil && time.Since(info.ModTime()) > abandoned {
 			err = errors.Join(err, os.Remove(part))
 		}

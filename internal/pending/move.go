@@ -132,6 +132,10 @@ func (d *Moved) Append(b []byte) []byte {
 	return appendHistories(b, d.Offers)
 }
 
+// Moved decisions come in any order, and a queue ends in order. So each of these parts of a window
+// has its own queue, and silence is late by one part at most.
+const movedSpans = 32
+
 // Take remembers decisions that came from another cluster, but for those that are known.
 func (s *Store) Take(all []Moved) {
 	now := s.Now()
@@ -142,7 +146,7 @@ func (s *Store) Take(all []Moved) {
 			if flags != d.flags {
 				flags |= flagOutage
 			}
-			s.remember(&d.Decision, flags, true)
+			s.remember(&d.Decision, flags, 1+max(d.At-d.Steps, now.Steady()-d.Window)/max(d.Window/movedSpans, 1))
 		}
 	}
 }

@@ -1,8 +1,10 @@
 package pending
 
 import (
+	"errors"
 	"math"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -105,5 +107,32 @@ func TestImpressionsMove(t *testing.T) {
 	due, _ := to.Due(begin+2*hour, everybody)
 	if len(due.Silent) != 1 || due.Silent[0].OfferID != "offer-2" || math.Abs(due.Silent[0].Propensity-d.Offers[2].Propensity) > 1e-6 {
 		t.Errorf("Due() = %+v, want offer-2 with its propensity", due.Silent)
+	}
+}
+
+func TestMovedDecisionsEndInTime(t *testing.T) {
+	from, to, again, rng := emptyStore(), emptyStore(), emptyStore(), rand.New(rand.NewPCG(1, 2))
+	now := to.Now().At
+	for i := range 3600 {
+		from.Remember(newDecision(from, now-hour+decision.Time(i*1000), rng))
+	}
+	to.Remember(newDecision(to, now, rng))
+	for part := range Parts {
+		moved, _ := ReadMoved(string(from.AppendTenant(nil, "t1", part)), 7, "t1")
+		to.Take(moved)
+	}
+	path := filepath.Join(t.TempDir(), "pending")
+	if err := errors.Join(to.Save(path), again.Load(path)); err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range []*Store{to, again} {
+		ended := 0
+		for d, ok := s.Due(now+hour/2, everybody); ok; d, ok = s.Due(now+hour/2, everybody) {
+			ended += len(d.Silent)
+			s.Done(d)
+		}
+		if ended < 1800-3600/movedSpans || ended > 1801 {
+			t.Errorf("after half a window %d decisions have ended, want nearly 1801", ended)
+		}
 	}
 }

@@ -214,7 +214,7 @@ func TestSeenHasTheHistoryOfTheCountedOffer(t *testing.T) {
 	s := New(Options{Node: "n1", Bytes: 64 << 20, TenantBytes: 64 << 20})
 	d := newDecision(s, 1_700_000_000_000, rand.New(rand.NewPCG(1, 2)))
 	d.Offers[0].History = decision.Summary{Negatives: 7, LastContactAt: 1}
-	s.remember(d, flagCounted, false)
+	s.remember(d, flagCounted, 0)
 	asked := []Question{{ID: d.ID, OfferID: "offer-2"}}
 	older := AppendKeys(AppendHints(AppendQuestions(nil, 1, "t1", asked), asked), asked)
 	for question, want := range map[string]decision.Seen{

@@ -25,10 +25,13 @@ type place struct{ slot, at uint32 }
 // queueKey says which decisions a queue has.
 type queueKey struct {
 	window decision.Time
-	moved  bool   // from another cluster: they are older than what was added here before
-	aside  uint32 // the tenant whose decisions were set aside (aside.go); 0: those of all tenants
-	marked bool   // they had the mark of an outage when they were set aside
+	moved  decision.Time // of decisions from another cluster, see movedSpans; else 0
+	aside  uint32        // the tenant whose decisions were set aside (aside.go); 0: those of all tenants
+	marked bool          // they had the mark of an outage when they were set aside
 }
+
+// small reports whether the queue has chunks of asideChunk.
+func (k *queueKey) small() bool { return k.aside != 0 || k.moved != 0 }
 
 // queue is the decisions of one window.
 type queue struct {
@@ -47,7 +50,7 @@ func (s *Store) chunkSize() int {
 	return int(min(max(min(s.options.Bytes, 2*s.options.TenantBytes)/(shardCount*16), 4<<10), 256<<10))
 }
 
-func (sh *shard) put(hash uint64, window decision.Time, moved bool, r *record, u *usage) {
+func (sh *shard) put(hash uint64, window, moved decision.Time, r *record, u *usage) {
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
 	sh.append(hash, queueKey{window: window, moved: moved}, r, u)
@@ -67,7 +70,7 @@ func (sh *shard) append(hash uint64, key queueKey, r *record, u *usage) {
 		}
 		c = sh.newChunk(q, need)
 		q.chunks = append(q.chunks, c)
-		if q.aside == 0 {
+		if !q.small() {
 			c.opener = u
 			u.open.Add(1)
 		}
@@ -97,6 +100,9 @@ func (sh *shard) queue(key queueKey) *queue {
 	if key.aside != 0 {
 		at = 0 // Load joins the queues of a window in this order, and these are the oldest
 	}
+	for key.moved != 0 && at > 0 && (!sh.queues[at-1].small() || sh.queues[at-1].moved > key.moved) {
+		at--
+	}
 	sh.queues = slices.Insert(sh.queues, at, q)
 	return q
 }
@@ -111,7 +117,7 @@ func (q *queue) last() *chunk {
 // newChunk returns an empty chunk with room for a record.
 func (sh *shard) newChunk(q *queue, need int) (c *chunk) {
 	size := asideChunk
-	if q.aside == 0 {
+	if !q.small() {
 		size, c, sh.spare = sh.store.chunkSize(), sh.spare, nil
 	}
 	if c == nil || cap(c.data) < need {

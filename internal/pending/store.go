@@ -177,10 +177,10 @@ func (s *Store) Remember(d *Decision) {
 	if s.outage.Load() || u.outage.Load() {
 		flags = flagOutage
 	}
-	s.remember(d, flags, false)
+	s.remember(d, flags, 0)
 }
 
-func (s *Store) remember(d *Decision, flags byte, moved bool) {
+func (s *Store) remember(d *Decision, flags byte, moved decision.Time) {
 	u := s.account(d.Tenant)
 	hash := hashOf(d.Tenant, d.ID)
 	if len(d.Offers) == 0 || d.Window <= 0 || !sampled(hash, s.level(u)) || tooLarge(d) {

@@ -848,9 +848,10 @@ state("a model that is restored to before its training is not fine", async ({ ap
   await says("", /Cards is untrained again/);
 });
 
-state("an offer without answers has no rate", async ({ api, says }) => {
-  const m = await api("POST", "v1/algorithm-models", { key: "m", name: "M", modelType: "contextual_bandit", learningConfig: { reward: { silence: "ignore" } } });
-  await api("POST", "v1/algorithm-models/m/score-offer-set", { customerId: "c", offers: [{ id: "loan" }, { id: "pen" }] });
-  while (!(await api("GET", `v1/algorithm-models/${m.id}/monitoring`)).bandit.arms.length);
+state("an offer without answers has no rate", async ({ page, api, says }) => {
+  const m = await api("POST", "v1/algorithm-models", { key: "m", name: "M", modelType: "contextual_bandit" });
+  const path = `v1/algorithm-models/${m.id}/monitoring`, json = await api("GET", path);
+  json.bandit.arms = [{ offerId: "pen", served: 0, share: 0, rate: 0.5, lower: 0.025, upper: 0.975, evidence: 0, probabilityBest: 0.9 }];
+  await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
   assert.doesNotMatch(await says(`models/${m.id}`, /What it has seen[^]*pen\t.*\tno answers yet/), /Chance to be best/);
 });

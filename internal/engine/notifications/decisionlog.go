@@ -26,5 +26,7 @@ func (s *Notifications) SetDecisionLog(ctx context.Context, w core.Write, of cat
 	if err := logsetting.Check(setting); err != nil {
 		return logsetting.State{}, core.Receipt{}, err
 	}
-	return core.Do[logsetting.State](ctx, s.Core, w.Header(command.KindSetDecisionLog), command.SetDecisionLog{Of: of, Setting: setting})
+	h := w.Header(command.KindSetDecisionLog)
+	h.Level = logsetting.Level(setting)
+	return core.Do[logsetting.State](ctx, s.Core, h, command.SetDecisionLog{Of: of, Setting: setting})
 }

@@ -367,7 +367,11 @@ func rank(knots []float64, x float64) float64 {
 	case len(knots):
 		return 1 - 0.25/n
 	}
-	return (float64(low) - 0.5 + (x-knots[low-1])/(knots[low]-knots[low-1])) / n
+	between := (x - knots[low-1]) / (knots[low] - knots[low-1])
+	if math.IsNaN(between) { // both differences overflow
+		between = 1
+	}
+	return (float64(low) - 0.5 + between) / n
 }
 
 // normalScore approximates the normal quantile of a rank by the logistic one, from

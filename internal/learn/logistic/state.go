@@ -90,9 +90,10 @@ func (b *builder) readCrosses(o encode.Object) {
 			f.crossedSet = true
 		}
 	}
-	for key, w := range o.Numbers("weights") {
+	weights := o.Numbers("weights")
+	for _, key := range slices.Sorted(maps.Keys(weights)) { // "1" and "01" are one bucket
 		if bucket, err := strconv.Atoi(key); err == nil && bucket >= 0 && bucket < encode.CrossBuckets {
-			b.crosses[bucket] = w
+			b.crosses[bucket] = weights[key]
 		} else if key == string(encode.ProductHash) {
 			b.hash = encode.ProductHash
 		} else {

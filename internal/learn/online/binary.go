@@ -177,8 +177,8 @@ func (r *decoder) field() field {
 			f.number.scaled = r.scaled()
 		}
 	}
-	n := r.Count(9) // a category takes at least a length and a float
-	if n == 0 && f.number == nil {
+	n := r.Count(9)                                                  // a category takes at least a length and a float
+	if n == 0 && f.number == nil && (f.offer == 0 || r.normalized) { // a plain model learns nothing of a number in an offer's field
 		r.Fail("field %q has no weight", f.name)
 	}
 	if n > 0 {

@@ -37,6 +37,7 @@ type config struct {
 	biasRate     float64 // 0: the bias learns as the weights do
 	l1, l2       float64 // ftrl's
 	crosses      encode.Crosses
+	jumps        bool // see SetSmooth
 }
 
 // The rates by default. sgd's is the documented one; the others are, of 0.0003 to

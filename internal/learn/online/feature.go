@@ -73,6 +73,9 @@ func (f *sums) step(c *config, g float64) {
 			f.weight = encode.Finite(f.weight - float64(c.rate*g)/math.Sqrt(f.n))
 		}
 	case ftrl:
+		if !c.jumps && math.Abs(f.proximal(c)-f.weight) > 1e-9*math.Abs(f.weight) {
+			f.adopt(c) // the sums are of another learning rate, or the weight was set by hand
+		}
 		n := encode.Finite(f.n + float64(g*g))
 		sigma := (math.Sqrt(n) - math.Sqrt(f.n)) / c.rate
 		f.z = encode.Finite(f.z + (g - encode.Finite(float64(sigma*f.weight))))
@@ -88,7 +91,7 @@ func (f *sums) stepBias(c *config, g float64) {
 		f.step(c, g)
 		return
 	}
-	own := config{optimizer: c.optimizer, rate: c.biasRate}
+	own := config{optimizer: c.optimizer, rate: c.biasRate, jumps: c.jumps}
 	f.adopt(&own)
 	f.step(&own, g)
 	f.adopt(c)

@@ -199,6 +199,9 @@ func (l *learner) Unlearn(ex *learn.Example) {
 	l.step(-float64(weight * (p - ex.Label())))
 }
 
+// SetSmooth with false lets ftrl compute a weight from sums that do not fit it, as older builds do. It is not part of the state.
+func (l *learner) SetSmooth(smooth bool) { l.cfg.jumps = !smooth }
+
 // step moves the weights of the row that predict had against the gradient of its log-odds.
 func (l *learner) step(gradient float64) {
 	for _, a := range l.active {

@@ -261,8 +261,7 @@ func (l *learner) readCrosses(o encode.Object) {
 }
 
 // readOptimizer reads what the optimizer remembers of features that have a
-// weight. In a state of ftrl the next step computes a weight from its sums, which are 0
-// where they are left out.
+// weight. Where ftrl has nothing, it starts from the weight (see SetSmooth).
 func (im *importer) readOptimizer(o encode.Object) {
 	from := o.Choice("type", optimizerNames[sgd], optimizerNames[:]...)
 	im.l.bias.read(o.Object("bias"))

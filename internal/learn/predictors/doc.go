@@ -64,7 +64,7 @@
 //
 // with n of the N training rows and k of the K recent rows in the bin. The half
 // row of a bin (Krichevsky and Trofimov 1981) makes an empty one finite and
-// fades with the rows. By convention up to PSIModerate is stable and from
+// fades with the rows. By convention up to 0.1 is stable and from
 // PSISignificant on a major shift. Without any drift the mean is about
 // (B − 1)(1/N + 1/K) (Yurdakul, Statistical Properties of Population Stability
 // Index, 2018), so a window with fewer than 20 rows for each bin has no PSI: the

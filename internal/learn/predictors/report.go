@@ -60,12 +60,9 @@ type Predictor struct {
 	Bins []Bin `json:"bins"`
 }
 
-// The thresholds of the population stability index in use since Lewis, An
+// PSISignificant is the threshold of the population stability index in use since Lewis, An
 // Introduction to Credit Scoring, 1994.
-const (
-	PSIModerate    = 0.1
-	PSISignificant = 0.25
-)
+const PSISignificant = 0.25
 
 // BinKind tells a category named "missing" from what is missing.
 type BinKind string

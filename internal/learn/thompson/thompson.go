@@ -25,6 +25,7 @@ import (
 	"context"
 	"encoding/json"
 	"math"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -60,6 +61,7 @@ type Learner struct {
 	table   *table
 	ignored uint64 // outcomes of offers beyond config.maxArms that earlier builds ignored
 	view    *view
+	jumps   bool // see SetSmooth
 }
 
 var (
@@ -94,6 +96,9 @@ func Load(spec learn.Spec, state string) (learn.Learner, error) {
 	}
 	if err := l.readState(state); err != nil {
 		return nil, err
+	}
+	if most := l.config.maxArms; l.table.Len() > most-arms.Room(most) { // a bootstrap offer may have made room, and must stay away
+		l.config.bootstrap = slices.DeleteFunc(l.config.bootstrap, func(s seed) bool { return l.table.Find(s.offerID) == nil })
 	}
 	l.start()
 	return l, nil
@@ -194,12 +199,23 @@ func (l *Learner) Unlearn(ex *learn.Example) {
 	a := c.State.arm()
 	weight := l.fade(&a, ex.At, ex.Weight)
 	if ex.Positive {
-		a.alpha = max(a.alpha-weight, l.config.priorAlpha)
+		a.alpha = l.less(a.alpha, weight, l.config.priorAlpha)
 	} else {
-		a.beta = max(a.beta-weight, l.config.priorBeta)
+		a.beta = l.less(a.beta, weight, l.config.priorBeta)
 	}
 	l.set(c, a)
 }
+
+// less takes a weight from a shape, down to the prior. A bootstrap or a reset may have put it below that.
+func (l *Learner) less(shape, weight, prior float64) float64 {
+	if shape < prior && !l.jumps {
+		return max(shape-weight, min(shape, seedShape))
+	}
+	return max(shape-weight, prior)
+}
+
+// SetSmooth with false has Unlearn raise an arm to the prior, as older builds do. It is not part of the state.
+func (l *Learner) SetSmooth(smooth bool) { l.jumps = !smooth }
 
 // fade brings the arm and the weight of an outcome of the time at to the later
 // of their two times. math.Exp2 and not math.Exp or math.Pow: on amd64 those use

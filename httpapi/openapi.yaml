@@ -5944,6 +5944,13 @@ components:
         share: {type: number, format: double, description: of the training rows}
         recent: {type: integer, format: int64, description: rows of the last day}
         recentShare: {type: [number, "null"], format: double, description: "of the rows of the last day; null: there are none"}
+    StrongestOffer:
+      type: object
+      description: the offer in whose rows the AUC is most above chance; absent if it is within four standard errors of 0.5 for all
+      required: [offerId, auc]
+      properties:
+        offerId: {type: string}
+        auc: {type: number, format: double}
     PredictorFigures:
       type: object
       required: [field, kind, auc, samples, missingRate, psi, bins]
@@ -5954,13 +5961,7 @@ components:
         auc: {type: number, format: double, description: "of the bins' propensities, ordered by one half of the rows and measured on the other, both ways"}
         ofOffer: {type: boolean, description: "it is the offer's id or category, or an attribute of the offer in most rows. The model chooses the offers, so its psi opens no alert; absent: false"}
         aucWithinOffers: {type: number, format: double, description: "with several offers: the mean AUC in the rows of each of the 50 most frequent ones. It sees an input that speaks for one offer and against another; auc does not"}
-        strongestOffer:
-          type: object
-          description: the offer in whose rows the AUC is most above chance; absent if it is within four standard errors of 0.5 for all
-          required: [offerId, auc]
-          properties:
-            offerId: {type: string}
-            auc: {type: number, format: double}
+        strongestOffer: {$ref: "#/components/schemas/StrongestOffer"}
         rankAuc: {type: number, format: double, description: "of a number's values: above 0.5 high values go with positive outcomes"}
         samples: {type: integer, format: int64, description: rows that have a value}
         missingRate: {type: number, format: double}

@@ -88,7 +88,7 @@ var keys = map[decision.ModelType][]Key{
 	decision.OnlineLearner: {
 		{"normalize", "true", "true or false", "whether numbers are standardised and categories learned; false by default for a state of given weights"},
 		{"optimizer", `"ftrl"`, `"sgd", "adagrad" or "ftrl"`, `how weights move; "sgd" by default without normalize`},
-		{"learningRate", "0.05", "1e-09 to 10", "step of an outcome; 0.01 for sgd, 0.02 for adagrad"},
+		{"learningRate", "0.05", "1e-09 to 10", "step of an outcome; 0.01 for sgd, 0.02 for adagrad. A change leaves the learned weights as they are; so does one of `l1` or `l2`, until a training"},
 		{"biasLearningRate", "", "1e-09 to 10", "step of the bias; without it that of the weights. Use 0.5 with ftrl where successes are rare: otherwise new offers, and new or missing categories, score too high"},
 		{"l1", "0", "0 to 1e+06", "ftrl's penalty on the magnitude of weights"},
 		{"l2", "0", "0 to 1e+06", "ftrl's penalty on the square of weights"},

@@ -48,7 +48,7 @@ func (l *life) revive(ctx context.Context, m *member, f *findings) error {
 			f.addf(8, "%s ended by itself: %s", m.ID(), l.lastWords(m))
 		}
 		m.away()
-		if err := m.Start(ctx); err != nil {
+		if err := m.Start(context.WithoutCancel(ctx)); err != nil { // the end of its context kills a node
 			return err
 		}
 	}

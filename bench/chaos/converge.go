@@ -240,7 +240,7 @@ func (l *life) countAll(ctx context.Context, f *findings, c *counts) error {
 			return err
 		}
 		if got != total {
-			c.Duplicated += max(0, got-total)
+			c.Duplicated = max(c.Duplicated, got-total)
 			f.addf(4, "%s has %+d interactions than the %d that were sent, all acknowledged", m.ID(), got-total, total)
 		}
 		epsilon, err := l.epsilon(ctx, m)

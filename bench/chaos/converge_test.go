@@ -39,3 +39,10 @@ func TestRevivedNodesGoOn(t *testing.T) {
 		}
 	}
 }
+
+func TestADuplicateCountsOnceForAllNodes(t *testing.T) {
+	var c counts
+	if err := fakeLife(t, `{"pagination":{"total":1}}`).countAll(t.Context(), &findings{}, &c); err != nil || c.Duplicated != 1 {
+		t.Errorf("got %d duplicates and %v, want 1", c.Duplicated, err)
+	}
+}

@@ -89,7 +89,10 @@ func (r *Runner) Run(ctx context.Context) (err error) {
 	var broken []Round
 	lives := 0
 	for number, inLife := 1, 0; number <= r.Rounds; number++ {
-		if slices.ContainsFunc(done, func(d Round) bool { return d.Round == number && d.Seed == r.Seed && d.Error == "" }) {
+		if i := slices.IndexFunc(done, func(d Round) bool { return d.Round == number && d.Seed == r.Seed && d.Error == "" }); i >= 0 {
+			if len(done[i].Findings) > 0 {
+				broken = append(broken, done[i])
+			}
 			continue
 		}
 		fault := r.fault(number)

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"errors"
+	"io"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -118,5 +119,15 @@ func TestDifferences(t *testing.T) {
 	}
 	if got := difference(a["other"], b["other"]); got != "…one two… and …one three…" {
 		t.Errorf("difference() = %s", got)
+	}
+}
+
+func TestAResumedRunFailsForEarlierFindings(t *testing.T) {
+	r := Runner{Options: Options{Rounds: 1, Seed: 1, Report: filepath.Join(t.TempDir(), "rounds.jsonl"), Dir: t.TempDir(), Praetor: "true"}, Progress: io.Discard}
+	if err := appendRound(r.Report, &Round{Round: 1, Seed: 1, Findings: []Finding{{Promise: 4, What: "lost"}}}); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.Run(t.Context()); !errors.Is(err, ErrFindings) {
+		t.Errorf("Run() = %v, want %v", err, ErrFindings)
 	}
 }

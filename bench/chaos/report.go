@@ -77,7 +77,7 @@ type sum struct {
 	gap, converged            float64
 	why                       string
 	findings                  []Finding
-	illegal, unchecked        int
+	illegal                   int
 }
 
 func (s *sum) add(r *Round) {
@@ -101,7 +101,6 @@ func (s *sum) add(r *Round) {
 	s.lostScores += r.Lost
 	s.ops += int64(r.History.Operations)
 	s.illegal += len(r.History.Illegal)
-	s.unchecked += len(r.History.Unchecked)
 	s.gap, s.converged = max(s.gap, r.LongestGap), max(s.converged, r.Converged)
 	s.findings = append(s.findings, r.Findings...)
 }

@@ -143,15 +143,23 @@ func (r *Runner) play(ctx context.Context, s *scene, fault *Fault, rec *Round) e
 		return err
 	}
 	rec.History = s.history.Check(model)
-	for _, name := range rec.History.Illegal {
+	if n := s.retryless.Load(); n > 0 {
+		s.findings.addf(0, "%d refusals came without Retry-After", n)
+	}
+	return s.noteHistories(&rec.History, model)
+}
+
+// noteHistories adds a finding for each history that is not shown to be linearizable.
+func (s *scene) noteHistories(v *linear.Verdict, model func(register string) porcupine.Model) error {
+	for _, name := range v.Unchecked {
+		s.findings.addf(0, "the history of %s could not be checked in time", name)
+	}
+	for _, name := range v.Illegal {
 		s.findings.addf(1, "the history of %s is not linearizable", name)
 		file := filepath.Join(s.dir, fmt.Sprintf("history-%d-%s.txt", s.round, strings.ReplaceAll(name, "/", "-")))
 		if err := s.history.Dump(file, name, model(name)); err != nil {
 			return fmt.Errorf("chaos: %w", err)
 		}
-	}
-	if n := s.retryless.Load(); n > 0 {
-		s.findings.addf(0, "%d refusals came without Retry-After", n)
 	}
 	return nil
 }

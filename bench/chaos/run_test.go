@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/praetor-engine/praetor/bench/chaos/linear"
 )
 
 // Every block of rounds has each fault once, and a seed always gives the same
@@ -129,5 +131,13 @@ func TestAResumedRunFailsForEarlierFindings(t *testing.T) {
 	}
 	if err := r.Run(t.Context()); !errors.Is(err, ErrFindings) {
 		t.Errorf("Run() = %v, want %v", err, ErrFindings)
+	}
+}
+
+func TestAnUncheckedHistoryIsAFinding(t *testing.T) {
+	s := scene{work: &work{findings: &findings{}}}
+	err := s.noteHistories(&linear.Verdict{Unchecked: []string{"register-0/text"}}, nil)
+	if got := s.findings.all(); err != nil || len(got) != 1 {
+		t.Errorf("got %v and %v, want one finding", got, err)
 	}
 }

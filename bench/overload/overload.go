@@ -101,6 +101,17 @@ func measure(ctx context.Context, n *nodes.Node, plan Plan, d time.Duration, pro
 	if err := m.flood(ctx, n, load, plan); err != nil {
 		return nil, err
 	}
+	m.awaitRecovery(ctx, &load, end)
+	after, err := load.Closed(ctx, d)
+	m.after = after.Rate()
+	return m, err
+}
+
+// awaitRecovery measures the time from the end of the overload until the node is fast again.
+func (m *measurement) awaitRecovery(ctx context.Context, load *generator.Load, end time.Time) {
+	if now := time.Now(); now.Before(end) { // clients that fall behind stop early
+		end = now
+	}
 	for m.recovery < recoveryLimit && ctx.Err() == nil {
 		run, err := load.Closed(ctx, time.Second) // a refusal is an error
 		m.recovery = time.Since(end)
@@ -108,9 +119,6 @@ func measure(ctx context.Context, n *nodes.Node, plan Plan, d time.Duration, pro
 			break
 		}
 	}
-	after, err := load.Closed(ctx, d)
-	m.after = after.Rate()
-	return m, err
 }
 
 // prepare makes a tenant with models that learn, and returns the load that finds the capacity.

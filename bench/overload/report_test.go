@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/praetor-engine/praetor/bench/generator"
 )
 
 func TestEachMissedTargetIsAFault(t *testing.T) {
@@ -21,5 +23,13 @@ func TestEachMissedTargetIsAFault(t *testing.T) {
 		if len(got) != min(len(want), 1) || !strings.HasPrefix(strings.Join(got, ""), want) {
 			t.Errorf("got the faults %q, want %q", got, want)
 		}
+	}
+}
+
+func TestRecoveryCountsFromAnEarlyEnd(t *testing.T) {
+	m := measurement{before: -1} // any rate is enough
+	m.awaitRecovery(t.Context(), &generator.Load{}, time.Now().Add(time.Hour))
+	if m.recovery < 0 {
+		t.Errorf("got a recovery of %v, want at least 0", m.recovery)
 	}
 }

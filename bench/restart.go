@@ -75,7 +75,7 @@ func (o *Options) Restart(ctx context.Context, plan RestartPlan) (*results.Repor
 	r.Figures = []results.Figure{
 		{Name: "kill -9 and start to ready", Unit: "s", Value: results.Summarize(ready), AtMost: restartSeconds},
 		{Name: "slowest write during a snapshot", Unit: "s", Value: results.Summarize(stalls), AtMost: stallSeconds},
-		{Name: "slowest write in as long before it", Unit: "s", Value: results.Summarize(quiet)},
+		{Name: "slowest write in 2 s before it", Unit: "s", Value: results.Summarize(quiet)},
 	}
 	return r, nil
 }
@@ -105,7 +105,7 @@ func (t *trio) fill(ctx context.Context, o *Options, n *nodes.Node, plan Restart
 	return nil
 }
 
-// stall writes one outcome after the other during a snapshot, and as long
+// stall writes one outcome after the other during a snapshot, and for two seconds
 // before it, and returns the slowest of both and how long the snapshot took.
 func (t *trio) stall(ctx context.Context, n *nodes.Node) (during, before, took time.Duration, err error) {
 	w, err := newWorkload()

@@ -164,7 +164,7 @@ func flipBit(f *os.File, at int64, bit byte) error {
 const farBehind = 6 * snapshotEntries
 
 // snapshotInstall leaves a follower behind until it needs a snapshot, and kills
-// it, or the leader, while it gets it.
+// it twice while it gets it.
 func snapshotInstall(ctx context.Context, s *scene) (func(context.Context) error, error) {
 	m, err := s.follower(ctx)
 	if err != nil {

@@ -32,7 +32,7 @@ type work struct {
 	group               sync.WaitGroup
 }
 
-// The load of a round, about 1 500 outcomes a second: enough that every fault
+// The load of a round, at most 1 500 outcomes a second: enough that every fault
 // meets writes at every step of their way.
 const (
 	singleWriters = 4

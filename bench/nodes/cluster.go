@@ -376,8 +376,7 @@ func (c *Cluster) AwaitReady(ctx context.Context) error {
 	return nil
 }
 
-// Leader returns the node that most say is the leader and says so itself; nil:
-// none.
+// Leader returns the first node that says that it leads; nil: none.
 func (c *Cluster) Leader(ctx context.Context) *Node {
 	for _, n := range c.Nodes {
 		if s, err := n.Status(ctx); err == nil && s.Leader == n.ID() {

@@ -47,8 +47,8 @@ func (void) Release()                             {}
 // logged is how many entries stay in the log: all of a run.
 const logged = 1 << 40
 
-// Open starts a member that founds its cluster with the others. Its timers and
-// its log store are those of a node of ours.
+// Open starts a member that founds its cluster with the others. Its log store is
+// raft-boltdb without a node's checksums and cache, and unlike a node it pipelines appends.
 func Open(cfg Config) (*raft.Raft, error) {
 	bolt, err := raftboltdb.New(raftboltdb.Options{
 		Path:        filepath.Join(cfg.Dir, "raft.db"),

@@ -25,7 +25,7 @@ const (
 
 // Restart fills a node, takes a snapshot under a trickle of writes, kills the
 // node and starts it again.
-func (o *Options) Restart(ctx context.Context, plan RestartPlan) (*results.Report, error) {
+func (o *Options) Restart(ctx context.Context, plan RestartPlan) (_ *results.Report, err error) {
 	r := &results.Report{
 		Name: "restart: to ready with many models and interactions",
 		Method: fmt.Sprintf("one node, %d models of which 3 learn, %d interactions, default settings; a snapshot by request under one writer of single outcomes; then kill -9 and a start, %d times",

@@ -384,6 +384,24 @@ func (l *life) picture(ctx context.Context, m *member) (map[string][]byte, error
 	return p, nil
 }
 
+// differingParts compares two passes over the nodes. Entries go on in the background, so a node's part counts
+// only if it is the same in both.
+func differingParts(byNode map[string][]map[string]string) (names []string) {
+	seen := map[string]string{}
+	for _, passes := range byNode {
+		for name, sum := range passes[0] {
+			if len(passes) < 2 || passes[1][name] != sum {
+				continue
+			}
+			if other, ok := seen[name]; ok && other != sum && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+			seen[name] = sum
+		}
+	}
+	return names
+}
+
 // digests asks every node for its digest and compares those given. A node that
 // does not lead may refuse.
 func (l *life) digests(ctx context.Context, f *findings) (n int, err error) {
@@ -391,10 +409,12 @@ func (l *life) digests(ctx context.Context, f *findings) (n int, err error) {
 		Models       map[string]string `json:"models"`
 		Interactions map[string]int64  `json:"interactions"`
 		Summaries    map[string]string `json:"summaries"`
+		Parts        map[string]string `json:"parts"`
 	}
 	var first *digest
 	var whose string
-	for _, m := range l.members {
+	parts := map[string][]map[string]string{}
+	for _, m := range slices.Concat(l.members, l.members) {
 		a, err := m.Do(ctx, nodes.Request{Method: http.MethodPost, Path: "/api/v1/cluster/digest", Body: struct{}{}})
 		if err != nil {
 			return n, err
@@ -406,7 +426,8 @@ func (l *life) digests(ctx context.Context, f *findings) (n int, err error) {
 		if err := a.Decode(d); err != nil {
 			return n, err
 		}
-		n++
+		parts[m.ID()] = append(parts[m.ID()], d.Parts)
+		n = len(parts)
 		if first == nil {
 			first, whose = d, m.ID()
 			continue
@@ -417,6 +438,9 @@ func (l *life) digests(ctx context.Context, f *findings) (n int, err error) {
 	}
 	if n == 0 {
 		return 0, errors.New("chaos: no node gave a digest")
+	}
+	for _, name := range differingParts(parts) {
+		f.addf(10, "the nodes differ in the part %s", name)
 	}
 	for id, d := range first.Models {
 		if strings.HasPrefix(d, "fault@") {

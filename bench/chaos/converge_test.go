@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"testing"
 
 	"github.com/praetor-engine/praetor/bench/nodes"
@@ -44,5 +45,15 @@ func TestADuplicateCountsOnceForAllNodes(t *testing.T) {
 	var c counts
 	if err := fakeLife(t, `{"pagination":{"total":1}}`).countAll(t.Context(), &findings{}, &c); err != nil || c.Duplicated != 1 {
 		t.Errorf("got %d duplicates and %v, want 1", c.Duplicated, err)
+	}
+}
+
+func TestPartsThatDiffer(t *testing.T) {
+	got := differingParts(map[string][]map[string]string{
+		"n1": {{"equal": "a", "moving": "a", "wrong": "a"}, {"equal": "a", "moving": "b", "wrong": "a"}},
+		"n2": {{"equal": "a", "moving": "b", "wrong": "b"}, {"equal": "a", "moving": "b", "wrong": "b"}},
+	})
+	if !slices.Equal(got, []string{"wrong"}) {
+		t.Errorf("got %v", got)
 	}
 }

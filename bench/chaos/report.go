@@ -33,7 +33,7 @@ var Promises = []Promise{
 	{5, "Scoring never waits for the log or another node; without a quorum it goes on and says so.", "`TestConcurrentReads` (actors), `TestScoringAllocatesNothing` (internal/engine)",
 		"scores on every node that nobody has taken away: none may fail; without a quorum each says `X-Stale`", nil},
 	{6, "A corrupt file is detected before it is served; the node says which file and what to do.", "`TestDamagedSnapshotIsNotRolledBack`, `TestFlippedBitInTheLog` (cluster), `TestVerifyNamesTheDamagedFile` (snapshot)",
-		"a bit flipped in snapshot, log, history or high-water mark: refused by name, or whole again; failing fsyncs and cut writes stop the node", []string{"bit-flip", "fsync-error", "torn-write"}},
+		"a bit flipped in snapshot, log, history or high-water mark: refused by name, or whole again; failing fsyncs stop the node; after cut writes it starts whole", []string{"bit-flip", "fsync-error", "torn-write"}},
 	{7, "Every on-disk format that was released opens in every later release.", "`TestEveryReleasesBackupOpens` (internal/engine), `TestEnvelopeFixtures` (cluster/logentry), `TestStateFixtures` (cluster/datadir)", "", nil},
 	{8, "A killed, paused or cut-off node comes back by itself and catches up.", "`TestThreeNodes`, `TestSnapshotInstall`, `TestMembershipUnderLoad`, `TestWipedNodeWaitsForItsID` (cluster)",
 		"after every fault all nodes are ready at one index within 60 s, and none ends by itself", nil},

@@ -139,6 +139,9 @@ func (r *Runner) play(ctx context.Context, s *scene, fault *Fault, rec *Round) e
 	if rec.Outcomes, err = s.count(ctx, s.findings); err != nil {
 		return err
 	}
+	if rec.Outcomes.Acknowledged == 0 {
+		s.findings.addf(0, "no outcome was acknowledged, so the round shows nothing")
+	}
 	if rec.Replicas, err = s.compare(ctx, s.findings); err != nil {
 		return err
 	}

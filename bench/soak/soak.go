@@ -283,6 +283,9 @@ func (s *soak) compare(ctx context.Context, r *results.Report) error {
 	if err := s.AwaitReady(ctx); err != nil {
 		return err
 	}
+	if due := s.plan.Rate * s.plan.For.Seconds(); float64(s.acked.Load()) < due/10 {
+		r.Faults = append(r.Faults, fmt.Sprintf("only %d of %.0f outcomes were acknowledged, so the run shows little", s.acked.Load(), due))
+	}
 	least := filling + s.acked.Load()
 	most := least + s.doubts.Load()
 	for _, n := range s.Nodes {

@@ -128,7 +128,7 @@ type BanditArm struct {
 // BanditVerdict says whether the evidence shows which arm is best.
 type BanditVerdict struct {
 	Converged bool   `json:"converged"`
-	Because   string `json:"because"` // best, little_to_lose, undecided, little_evidence, outdated or different_candidates
+	Because   string `json:"because"` // best, little_to_lose, undecided, little_evidence, outdated, different_candidates or other_served
 	// OfferID is the arm with the greatest mean rate.
 	OfferID         string  `json:"offerId"`
 	ProbabilityBest float64 `json:"probabilityBest"`

@@ -7095,7 +7095,7 @@ components:
       required: [converged, because, offerId, probabilityBest, rate, lower, upper, expectedLoss, lossBound, evidence]
       properties:
         converged: {type: boolean}
-        because: {type: string, enum: [best, little_to_lose, undecided, little_evidence, outdated, different_candidates]}
+        because: {type: string, enum: [best, little_to_lose, undecided, little_evidence, outdated, different_candidates, other_served]}
         offerId: {type: string, description: the arm with the greatest mean rate}
         probabilityBest: {type: number, format: double, minimum: 0, maximum: 1}
         rate: {type: number, format: double}

@@ -97,12 +97,12 @@ func (t *target) operatorKey() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("--operator-key-file: %w", err)
 	}
-	key, _, _ := strings.Cut(strings.TrimSpace(string(content)), "\n") // a second one may follow it
-	key = strings.TrimSpace(key)
-	if key == "" {
-		return "", fmt.Errorf("--operator-key-file: %s is empty", t.OperatorKeyFile)
+	for line := range strings.Lines(strings.TrimPrefix(string(content), "\ufeff")) {
+		if key := strings.TrimSpace(line); key != "" && key[0] != '#' {
+			return key, nil // a second one may follow it
+		}
 	}
-	return key, nil
+	return "", fmt.Errorf("--operator-key-file: %s is empty", t.OperatorKeyFile)
 }
 
 // open returns the client of a command with the time that its calls may take; done closes

@@ -150,6 +150,8 @@ func printBandit(env *environment, modelType string, b *api.Bandit) error {
 	fmt.Fprintf(env.out, "\nentropy of the week's decisions: %s over %d arms\n", figure(b.Allocation.Entropy), b.Allocation.Eligible)
 	if v := b.Verdict; v != nil && v.Because == "different_candidates" {
 		fmt.Fprintln(env.out, "no verdict: the requests have different offers, so the rates may be those of different customers; use a contextual_bandit, and send it what decides who may get an offer")
+	} else if v != nil && v.Because == "other_served" {
+		fmt.Fprintf(env.out, "no verdict: %s has the highest rate, but another offer is served most; it may be worth more\n", v.OfferID)
 	} else if v != nil {
 		state := "not converged"
 		if v.Converged {

@@ -65,7 +65,7 @@ type Config struct {
 	TraceShare    float64 `env:"PRAETOR_TRACE_SHARE,OTEL_TRACES_SAMPLER_ARG" default:"0.01" placeholder:"N" help:"Share, 0 to 1, of the requests without a traceparent that are traced; the others follow theirs, 200 a second at most (${env}, OTEL_TRACES_SAMPLER_ARG; ${default})."`
 
 	MetricsListen string `env:"PRAETOR_METRICS_LISTEN" placeholder:"HOST:PORT" help:"Serve /metrics at this address alone, without TLS; it may be that of the profiler (${env}; with the HTTP API)."`
-	AdminListen   string `env:"PRAETOR_ADMIN_LISTEN" placeholder:"HOST:PORT" help:"Address of the profiler, loopback only; none: off (${env})."`
+	AdminListen   string `env:"PRAETOR_ADMIN_LISTEN" placeholder:"HOST:PORT" help:"Address of the profiler, loopback only; off unless given (${env})."`
 	MaxStreams    int    `name:"max-event-streams" env:"PRAETOR_MAX_EVENT_STREAMS" default:"256" placeholder:"N" help:"Streams of events that may be open on this node; one tenant may have a quarter of them (${env}; ${default})."`
 	MaxBodyBytes  Size   `env:"PRAETOR_MAX_BODY_BYTES" default:"1MiB" placeholder:"SIZE" help:"Largest request body (${env}; ${default})."`
 

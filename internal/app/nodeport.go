@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -93,14 +94,16 @@ func readSecrets(what, value, file string) ([]string, error) {
 		}
 		value = string(b)
 	}
+	value = strings.TrimSpace(value)
+	comments := file != "" || strings.Contains(value, "\n") // a secret alone in a variable may begin with #
 	var secrets []string
-	for line := range strings.Lines(value) {
-		if line = strings.TrimSpace(line); line != "" {
+	for line := range strings.Lines(strings.TrimPrefix(value, "\ufeff")) {
+		if line = strings.TrimSpace(line); line != "" && (line[0] != '#' || !comments) {
 			secrets = append(secrets, line)
 		}
 	}
-	if file != "" && len(secrets) == 0 {
-		return nil, fmt.Errorf("%s: %s is empty", what, file)
+	if comments && len(secrets) == 0 {
+		return nil, fmt.Errorf("%s: %s is empty, apart from lines that begin with #", what, cmp.Or(file, "the setting"))
 	}
 	return secrets, nil
 }

@@ -166,6 +166,24 @@ func TestAScheduleLeavesABetterImportedState(t *testing.T) {
 	}
 }
 
+func TestAScheduleAddsNoLeakToAnImportedState(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	var all []machine.OutcomeInput
+	for i := range 600 {
+		o := outcome([...]string{"click", "dismiss"}[i%2], fmt.Sprint("c", i), "o")
+		o.Attributes = decision.Row{{Name: "duration", Kind: decision.Number, Num: float64(i % 2)}, {Name: "x", Kind: decision.Number, Num: float64(i % 7)}}
+		all = append(all, o)
+	}
+	n.record(all...)
+	m := n.model("m", decision.LogisticRegression, "learningConfig", `{"learnMode":"scheduled"}`, "modelState", `{"weights":{"x":1}}`)
+	training.NewRetrainer(n.Engine.Training).Look(n.ctx, time.UnixMilli(int64(m.UpdatedAt)).Add(25*time.Hour))
+	l, _ := n.Jobs.List(n.ctx, "t1", core.Page{Limit: 1})
+	if j := n.ended(l.Items[0].ID); j.Error == nil || !strings.Contains(j.Error.Message, `["duration"]`) {
+		t.Errorf("got %+v, want a failure that names the input", j)
+	}
+}
+
 // A state's own choices do not show how customers answer the other offers, whatever the AUC on them.
 func TestATrainingOnTheChoicesOfAnImportedStateWarns(t *testing.T) {
 	t.Parallel()

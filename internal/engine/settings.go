@@ -43,22 +43,23 @@ func (u *upgradeEnd) age(now time.Time) time.Duration {
 	return now.Sub(u.at)
 }
 
-// replicateSettings proposes the replicated settings once: with a new pepper in a new
+// replicateSettings proposes the replicated settings once in each term: with a new pepper in a new
 // cluster, else when the leader's configuration has other limits, or its build a new
 // level that all members know.
 func (e *Engine) replicateSettings(ctx context.Context) {
 	var upgrade upgradeEnd
+	var doneIn uint64 // a term; the leader of another may have other limits
 	tick := time.NewTicker(settingsInterval)
 	defer tick.Stop()
 	for {
 		if !e.Node.IsLeader() {
 			upgrade = upgradeEnd{} // a follower does not see a member go back
-		} else if e.Node.Ready() == nil {
+		} else if term := e.Node.Status().Term; term != doneIn && e.Node.Ready() == nil && (doneIn == 0 || e.Barrier(ctx) == nil) {
 			done, err := e.proposeSettings(ctx, upgrade.age(time.Now()))
 			if done {
-				return
-			}
-			if err != nil {
+				doneIn = term
+				tick.Reset(levelInterval)
+			} else if err != nil {
 				e.Log.Warn().Err(err).Msg("cannot propose the settings; trying again")
 			} else {
 				tick.Reset(levelInterval)
@@ -105,6 +106,9 @@ func (e *Engine) proposeSettings(ctx context.Context, sinceUpgrade time.Duration
 			c.MaxDrop = e.config.MaxDrop
 		}
 		if _, _, err = core.Do[machine.Nothing](ctx, e.Core, h, c); err == nil {
+			if have.Pepper != "" {
+				e.Log.Info().Uint8("logLevel", level).Bool("lowersLimits", want.Lowers(&have)).Msg("the cluster has the limits and the level of this leader now")
+			}
 			return level >= command.Level, nil
 		}
 		if refused := (*decision.Error)(nil); errors.As(err, &refused) && refused.Reason == machine.ReasonDropsTooMuch {

@@ -113,6 +113,20 @@ func handOver(t *testing.T, by, to *node) {
 	until(t, to.ctx, to.Node.IsLeader)
 }
 
+func TestALeaderThatReturnsBringsItsLimitsBack(t *testing.T) {
+	t.Parallel()
+	rows := int64(1000)
+	first, others := leader(t, trio(t, func(c *Config) { rows++; c.Limits.MaxHistoryRows = rows }))
+	for _, step := range [][2]*node{{first, others[0]}, {others[0], first}} {
+		handOver(t, step[0], step[1])
+		until(t, first.ctx, func() bool {
+			first.Machine.RLock()
+			defer first.Machine.RUnlock()
+			return first.Machine.Catalogue.Settings().MaxHistoryRows == step[1].config.Limits.MaxHistoryRows
+		})
+	}
+}
+
 // Every node takes writes, sees its own at once, and scores alone.
 func TestEveryNodeTakesWrites(t *testing.T) {
 	t.Parallel()

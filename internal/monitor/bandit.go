@@ -46,6 +46,7 @@ const (
 	BecauseEvidence     = "little_evidence"      // the leader has fewer than 100 outcomes
 	BecauseOutdated     = "outdated"             // the week had far fewer yeses than it believes
 	BecauseCandidates   = "different_candidates" // not all requests have the same offers
+	BecauseOtherServed  = "other_served"         // an offer with a lower rate is served most, as when it is worth more
 )
 
 // The bounds of a verdict: one on the probability, as Scott ends a test with, and one on the
@@ -210,6 +211,10 @@ func (l *Life) checked(p *Policy, v *Verdict, week []ArmCount, today Date) *Verd
 		v.Because, v.Converged = BecauseOutdated, false
 	} else if l.candidatesDiffer(v.OfferID, week, today) {
 		v.Because, v.Converged = BecauseCandidates, false
+	} else if most := allocate(week, 0).Leader; most != "" && most != v.OfferID {
+		if b := p.Belief(most); b.Alpha/(b.Alpha+b.Beta) < v.Lower {
+			v.Because, v.Converged = BecauseOtherServed, false
+		}
 	}
 	return v
 }
@@ -285,6 +290,9 @@ func (l *Life) cause(p *Policy, v *Verdict, a *Allocation, now decision.Time) (c
 	}
 	if v != nil && (v.Converged || v.Because == BecauseCandidates) { // nearly all requests had this offer
 		return CauseConverged, fmt.Sprintf("the evidence agrees: offer %q is the best with a probability of %.3f", v.OfferID, v.ProbabilityBest)
+	}
+	if v != nil && v.Because == BecauseOtherServed {
+		return CauseConverged, fmt.Sprintf("the rates are clear: offer %q has the highest, but another may be worth more", v.OfferID)
 	}
 	if v != nil && v.Because == BecauseOutdated {
 		return CauseOutdated, fmt.Sprintf("it believes in a rate of %.4f for offer %q, and the last week had far fewer yeses; if none get lost, reset that offer", v.Rate, v.OfferID)

@@ -459,3 +459,15 @@ func TestNoVerdictAmongOffersForDifferentCustomers(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHighestRateIsNotBestWhereAnotherOfferIsServed(t *testing.T) {
+	s, p, now := NewStore(), policy(300, 300, 150, 850), noon+2*dayMs
+	served(s, 0, 3, ArmCount{"a", 0, 0}, ArmCount{"b", 400, 0})
+	l := s.Life("t", "m")
+	if v := l.Bandit(p, now).Verdict; v.Converged || v.Because != BecauseOtherServed {
+		t.Errorf("got %+v", v)
+	}
+	if alerts := l.BanditAlerts("m", p, now); len(alerts) > 0 {
+		t.Errorf("got %+v", alerts)
+	}
+}

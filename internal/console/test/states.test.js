@@ -154,6 +154,16 @@ state("a winner that is behind per visitor is not called best", async ({ api, sa
   await says("", /not shown to be best: the visitors of another variant return more often/, /still runs/);
 });
 
+state("a busier family does not replace the offers of Why?", async ({ page, api, says }) => {
+  const [loans, news] = await times(2, async (i) => (await api("POST", "v1/algorithm-models", { key: `m${i}`, name: `M${i}`, family: `f${i}`, modelType: "contextual_bandit" })).id);
+  const send = (modelId, name, offers, n) => api("POST", "v1/respond/bulk", { outcomes: Array.from({ length: n }, (_, i) => ({ customerId: `${name}${i}`, modelId, offerId: `${name}-${i % offers}`, attributes: { age: i }, outcome: "dismiss" })) });
+  await send(loans, "loan", 2, 10);
+  await send(news, "article", 12, 240);
+  await says("customers/loan0", /Why\?/);
+  await page.getByText("Why?").first().click();
+  assert.doesNotMatch(await says("", /loan-1/), /article/);
+});
+
 state("opposite winners by context are a difference", async ({ page, api, says }) => {
   const o = await imported(api, "cmab", [[3, "a", 120, 80, "desk"], [3, "b", 120, 20, "desk"], [3, "a", 120, 20, "phone"], [3, "b", 120, 80, "phone"]]);
   await says("today", /To decide\s+Page\s+Each group of visitors has its winner/);
@@ -170,7 +180,7 @@ state("opposite winners by context are a difference", async ({ page, api, says }
   await then(() => Object.assign(json.winner, { warning: true, reason: "chance" }), /Trying worse variants can cost that much: compare/, /not of the winner alone/);
   await then(() => Object.assign(json.winner, { warning: true, reason: "late_rewards" }), /late rewards could change which is best/);
   await then(() => Object.assign(json.winner, { reason: "delays", slower_variant_number: 2 }), /slower rewards could change which is best/);
-  await then(() => (json.winner.reason = "provisional"), /has a leader so far/, /provisional: most visits are younger/, /still to come could change which is best/);
+  await then(() => (json.winner.reason = "provisional"), /has a leader so far/, /Trying worse variants.*not of the winner alone/, /provisional: most visits are younger/, /still to come could change which is best/);
   await then(() => (json.variants[0].exposures += 2000), /It knew 480 of 2\s480 visits/);
   const day = (date, conversions) => ({ date, treated: { exposures: 200, conversions }, holdout: { exposures: 0 }, variants: [{ number: 1, exposures: 200, conversions }] });
   await then(() => (json.days = [day("2026-01-02", 0), day("2026-01-01", 40)]), /No reward for visits after 1 Jan/);

@@ -9,7 +9,7 @@ import { generator } from "./node.js";
 
 const out = mkdtempSync(join(tmpdir(), "praetor-stats-")), here = (path) => new URL(path, import.meta.url).pathname;
 execFileSync(here("node_modules/.bin/tsc"), [here("../ui/src/stats.ts"), "--target", "es2022", "--module", "esnext", "--outDir", "."], { cwd: out });
-const { apart, baseline, change, channelFalls, channelsToAsk, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
+const { apart, baseline, change, channelFalls, channelsToAsk, comparable, differ, expected, fall, falls, interval, leader, liftRange, lostNoes, merit, moved, quietDays, quietFor, shifted, together, totalOf, withoutNew } = await import("data:text/javascript," + encodeURIComponent(readFileSync(join(out, "stats.js"), "utf8")));
 rmSync(out, { recursive: true });
 
 /** Of 2000 optimizations with 900 visitors and 100 held out a day, the percentages that say so on some day. */
@@ -489,6 +489,11 @@ test("where the yeses have no channel, a loss is found only if the mix of channe
 test("days without an answer are reported, but no weekend", () => {
   const quiet = (answers) => quietDays([...answers].map((n) => ({ responses: 10 * n, positives: 0 })));
   assert.deepEqual(["00011111111111", "00111111111111", "00011111001111", "00000000011111", "00000000000000"].map(quiet), [3, 0, 0, 9, 0]);
+});
+
+test("with slow yeses a day is quiet only without impressions", () => {
+  const of = (contacts, responses) => ({ contacts, responses, positives: responses }), days = [of(0, 0), of(0, 0), of(90, 0), of(90, 9)];
+  assert.deepEqual([0, 50].map((awaited) => quietFor(days, { ...of(180, 9), awaited })), [3, 2]);
 });
 
 test("a channel that loses its yeses is named, and no other", (t) => {

@@ -3,12 +3,14 @@ package training
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/jobs"
 	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/learn/types"
 )
 
 // A training starts from nothing. A state that was imported may come from far more rows than
@@ -58,9 +60,37 @@ func (s *Training) greedyModels(tenant string) map[string]bool {
 	return greedy
 }
 
+// viewOf returns the view of a trained state; nil if it does not load.
+func viewOf(spec *learn.Spec, state []byte) learn.View {
+	if t, ok := types.Of(spec.Type); ok {
+		if l, err := t.Load(*spec, string(state)); err == nil {
+			return l.Publish()
+		}
+	}
+	return nil
+}
+
+// inputsOf returns the inputs that a view names, sorted.
+func inputsOf(view learn.View) (names []string) {
+	if v, ok := view.(learn.InputView); ok {
+		names = v.AppendInputs(nil)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// addedInputs returns the inputs of a training that the imported state lacks, and that nobody has chosen.
+func addedInputs(imported, trained learn.View, spec *learn.Spec) []string {
+	before := inputsOf(imported)
+	return slices.DeleteFunc(inputsOf(trained), func(name string) bool {
+		_, had := slices.BinarySearch(before, name)
+		return had || len(spec.Predictors) > 0 || slices.Contains(learn.OfferFields, name) || slices.Contains(spec.InteractionInputs, name)
+	})
+}
+
 // checkImported warns if a training is worse than the imported state, or if its rows cannot show that.
 // If no client asked for the training, that is an error, and the state stays.
-func (s *Training) checkImported(ctx context.Context, imported learn.View, src *core.Source, m *learn.Metrics, trigger string) error {
+func (s *Training) checkImported(ctx context.Context, imported, trained learn.View, src *core.Source, m *learn.Metrics, trigger string) error {
 	var scored []learn.Scored
 	var res learn.Result
 	heldOut, varies := m.Evaluation == learn.EvaluationHoldout, false
@@ -76,8 +106,15 @@ func (s *Training) checkImported(ctx context.Context, imported learn.View, src *
 	}); err != nil {
 		return err
 	}
-	if v, ok := imported.(learn.InputView); !varies && (!ok || len(v.AppendInputs(nil)) == 0) { // a model without a state
+	if !varies && len(inputsOf(imported)) == 0 { // a model without a state
 		return nil
+	}
+	if added := addedInputs(imported, trained, src.Spec); len(added) > 0 {
+		what := fmt.Sprintf("the training uses inputs that the imported state lacks, such as %.64q; one that is known only after the outcome would spoil the scores: set predictors", added[:min(len(added), 5)])
+		if trigger != jobs.TriggerRequest && m.AUC > learn.AUC(scored)+clearLoss { // they matter
+			return decision.Errorf(decision.KindUnprocessable, "the imported state stays: %s, or train the model by hand", what)
+		}
+		m.Warnings = append(m.Warnings, what)
 	}
 	why := "there are too few rows to measure the new state"
 	if !varies {

@@ -170,11 +170,18 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.EvidenceOf(&rec.Model, &spec).Blends())...)
 	}
 	if t, ok := types.Of(spec.Type); ok && rec.Untrained() && before != nil && !t.Stateless && !t.Learns(&spec) {
-		if err := s.checkImported(ctx, before, src, &trained.Metrics, trigger); err != nil {
+		if err := s.checkImported(ctx, before, viewOf(&spec, trained.State), src, &trained.Metrics, trigger); err != nil {
 			return err
 		}
 	}
-	src.Describe(&trained.Metrics)
+	src.Describe(&trained.Metrics) // before a scan that may end early
+	if spec.Type == decision.LogisticRegression || spec.Type == decision.OnlineLearner {
+		more, err := tailWarnings(ctx, viewOf(&spec, trained.State), src)
+		if err != nil {
+			return err
+		}
+		trained.Metrics.Warnings = append(trained.Metrics.Warnings, more...)
+	}
 	metrics, err := json.Marshal(trained.Metrics)
 	if err != nil {
 		return fmt.Errorf("engine: encode the metrics: %w", err)

@@ -13,7 +13,7 @@ export const due = (alert: any): boolean => !alert.snoozedUntil;
 /** Messages in the words of who does not know the field's. */
 const plain: Record<string, (alert: any) => string> = {
   auc_low: (a) => `it ${a.value < 0.4 ? "gives higher scores to those who say no" : "hardly tells who says yes from who says no"} (AUC ${auc(a.value)}, 0.50 is chance)`,
-  bandit_converged: (a) => `it has learned enough: ${/offer ".*"/.exec(a.message)?.[0] ?? "one offer"} is the best, or nearly as good as the best`,
+  bandit_converged: (a) => `it has learned enough: ${/offer ".*"/.exec(a.message)?.[0] ?? "one offer"} is accepted most, or nearly so`,
   one_class: (a) => a.message.startsWith("it has learned") ? a.message : `all ${num(a.value)} outcomes of the last 7 days are the same, so the yeses or the noes may get lost${/; .*/.exec(a.message)?.[0] ?? ""}`,
 };
 

@@ -5,9 +5,9 @@ const minus = "\u2212";
 
 export const num = (n: number): string => Math.round(n).toString().replace(/\B(?=(\d{3})+$)/g, narrow);
 
-/** 13.7 %; an unknown share is a dash. */
+/** 13.7 % or 0.14 %; an unknown share is a dash. */
 export const pct = (share: number | null | undefined): string =>
-  share == null ? "–" : (share * 100).toFixed(1) + narrow + "%";
+  share == null ? "–" : (share * 100).toFixed(share >= 0.00005 && share < 0.005 ? 2 : 1) + narrow + "%";
 
 /** A difference of two shares in points: +4.1. */
 export const points = (difference: number): string => signed(difference * 100, 1);

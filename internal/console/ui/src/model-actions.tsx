@@ -92,7 +92,7 @@ const signal = (name: string): string => ({ auc: "AUC, relative drop", errorRate
 export const Undo = ({ before, family, close, done }: { before: { id: string; name: string }; family: string; close: () => void; done: () => void }) => (
   <Dialog title={`Make ${before.name} the champion again?`} confirm={`Make ${before.name} the champion`} close={close}
     run={async () => { await call("POST", `v1/models/${before.id}/registry`, { status: "champion", bypassRollbackGuard: true }); done(); }}>
-    <p>All of <em>{family}</em> get it again. A test that ended with the change stays ended.</p>
+    <p>All of <em>{family}</em> get it again. A test that ended with the change stays ended. If you have paused it since, resume it first: a paused champion refuses all requests.</p>
   </Dialog>
 );
 

@@ -117,6 +117,7 @@ function promise(bins: any[]): string {
 const because: Record<string, string> = {
   best: "is best", little_to_lose: "is as good as any", undecided: "leads, but it is not decided", little_evidence: "leads, on little evidence",
   different_candidates: "has the highest rate, but need not be best: not all customers can get the same offers",
+  other_served: "has the highest rate, but another offer is shown most: it may be worth more",
   outdated: "led in the past, but the last week had far fewer yeses than these figures",
 };
 

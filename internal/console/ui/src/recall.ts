@@ -42,9 +42,13 @@ async function recall(family: Set<string>, first?: any): Promise<Recalled> {
   const ours = (row: any) => !row.modelId || family.has(row.modelId);
   const prefer = <T,>(all: T[], good: (x: T) => unknown, least = 1) => (all.filter(good).length >= least ? all.filter(good) : all);
   const [recent, report] = await Promise.all([history("limit=100"), call("GET", commonOffers)]);
-  const ids = [...new Set<string>([first, ...recent.filter(ours), ...report.data].map((x) => x?.offerId).filter(Boolean))].slice(0, mostOffers);
-  const found = await Promise.all(ids.map(async (id) => ({ id, rows: id === first?.offerId ? [first] : prefer(await history(`limit=20&offerId=${encodeURIComponent(id)}`), ours) })));
-  const offers = prefer(found, (f) => !f.rows.length || f.rows.some(ours), first ? 1 : 2).map(({ id, rows }): Offer => {
+  const ids = [...new Set<string>([first, ...recent.filter(ours), ...report.data].map((x) => x?.offerId).filter(Boolean))];
+  const found: { id: string; rows: any[] }[] = [], own = (f: { rows: any[] }) => !f.rows.length || f.rows.some(ours);
+  // The most common offers may all be of another family.
+  while (ids.length && found.filter(own).length < mostOffers) {
+    found.push(...await Promise.all(ids.splice(0, mostOffers).map(async (id) => ({ id, rows: id === first?.offerId ? [first] : prefer(await history(`limit=20&offerId=${encodeURIComponent(id)}`), ours) }))));
+  }
+  const offers = prefer(found, own, first ? 1 : 2).slice(0, mostOffers).map(({ id, rows }): Offer => {
     const row = prefer(rows, (r) => Object.keys(r.offerAttributes ?? {}).length)[0];
     return { id, name: report.data.find((o: any) => o.offerId === id)?.name, categoryId: row?.categoryId, attributes: row?.offerAttributes };
   });

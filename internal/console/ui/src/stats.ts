@@ -225,6 +225,9 @@ const missed = (offer: Count, week: Count, last: Count): boolean => offer.respon
 
 export const leastQuietDays = 3;
 
+/** On how many of the newest days nothing came. Slow yeses count on the days of their impressions, so then these must lack too. */
+export const quietFor = (days: Count[], total: Count): number => { const n = days.findIndex((d) => (slow(total) ? reached(d) : d.responses)); return n < 0 ? days.length : n; };
+
 /** On how many of the last 14 days, today included, no answer came; 0 if that is usual. The same days of the week
  *  before must have had ten answers, so a weekend is no fault. */
 export function quietDays(days: Count[]): number {

@@ -7,7 +7,7 @@ import { Interval, Lines, niceMax, Scale, type Tone } from "./chart";
 import { amount, day, days, list, num, pct, plural, points, typed } from "./format";
 import { AmountInput, Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
-import { age, alike, answersOnly, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, crowdedOut, deferred, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, outage, quietDays, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
+import { age, alike, answersOnly, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, crowdedOut, deferred, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, outage, quietDays, quietFor, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
 import { stopped, worst } from "./models";
 import { actsAsChampion, challenges, conclusion, ends, finding, latest, mostResults, openTest, resultsOf, resultsOfOptimization, unused, type Conclusion } from "./verdict";
 
@@ -126,6 +126,7 @@ function Compared(all: Offers) {
   const left = fresh.length ? `Without the ${fresh.length > 1 ? `${fresh.length} new offers` : `new offer ${fresh[0].name}`}, whose answers may still come, it is ${pct(share(total))}. ` : "";
   const late = slow(all.total) ? "Yeses take time, so the shares include those that are still expected. " : "";
   const text = `Last 7 days, all channels. ${quiet > 1 && !late ? `The last answer is of ${day(days[quiet].date)}. ` : late}${left}`;
+  if (late && quietFor(days, all.total) > 1) return <span>Last 7 days, all channels. Nothing has come after {day(days[quietFor(days, all.total)].date)}. Yeses take time: if they have stopped too, this share is too low.</span>;
   if (n >= 30 && total.positives === reached(total)) return <span>{text}No answer was a no: this share says nothing until noes or impressions are recorded too.</span>;
   if (turn?.days) {
     const fell = share(turn.since) < share(turn.before), z = together(offers?.pagination.total ?? 1);
@@ -312,7 +313,7 @@ function Needs() {
   const needs = [false, true].flatMap((ofNoes) => ofFalls(falls.filter((f) => f.ofNoes === ofNoes)));
   if (!needs.length && all && lately.data) needs.push(...ofTotal(all, lately.data));
   if (all && lately.data) needs.push(...ofChannels(all, lately.data));
-  const paused = all && !slow(all.total) && all.days.slice(0, leastQuietDays).every((d) => !d.responses), fortnight = useGets<Offers>(paused ? ["v1/offers?days=14&limit=1"] : []);
+  const paused = all && quietFor(all.days, all.total) >= leastQuietDays, fortnight = useGets<Offers>(paused ? ["v1/offers?days=14&limit=1"] : []);
   needs.push(...ofQuiet(fortnight[0]?.data));
   const members: any[] = (families.data ?? []).flatMap((f) => f.members.map((m: any) => ({ ...m, family: f.family })));
   const names = new Map<string, string>(members.map((m) => [m.modelId, members.some((o) => o.name === m.name && o.modelId !== m.modelId) ? `${m.name} (${m.family})` : m.name]));

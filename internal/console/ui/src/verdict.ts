@@ -393,7 +393,7 @@ export function finding(o: any, results?: any): Conclusion {
   }
   if (live && w?.reason === "provisional" && !misread.length) {
     const leads = w.variant_number ? `${named(results, w.variant_number)} leads` : "each group of visitors has a leader";
-    return { answer: `${answer}; ${leads} so far`, text: `That is provisional: most visits are younger than the conversion window. Later rewards, as after a free trial, could change it. ${text}`, decided, harmful };
+    return { answer: `${answer}${harmful && results.variants?.length > 2 ? ", over all variants tried" : ""}; ${leads} so far`, text: `That is provisional: most visits are younger than the conversion window. Later rewards, as after a free trial, could change it. ${harmful ? "Trying worse variants can cost that much. " : ""}${decided ? `${ofAll} ` : ""}${text}`, decided, harmful };
   }
   return { answer: answer + (misread.length ? ", but the warehouse may be misread" : early?.warning ? ", but many rewards seem to have a wrong time" : late ? ", but late rewards could change that" : harmful && live && w && results.variants?.length > 2 ? ", over all variants tried" : ""), text: decided && w ? `${text} ${harmful ? "Trying worse variants can cost that much: compare the variants. " : ""}${ofAll}` : text, decided, harmful };
 }

@@ -56,9 +56,9 @@ func (s *Store) Aside() map[uint32]decision.Time {
 	return all
 }
 
-// removeIfEmpty removes a queue of decisions that were set aside, once it has none.
+// removeIfEmpty removes a queue of decisions that were set aside or moved, once it has none.
 func (sh *shard) removeIfEmpty(q *queue) {
-	if q.aside != 0 && len(q.chunks) == 0 {
+	if q.small() && len(q.chunks) == 0 {
 		sh.queues = slices.DeleteFunc(sh.queues, func(other *queue) bool { return other == q })
 	}
 }

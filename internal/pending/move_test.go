@@ -136,3 +136,16 @@ func TestMovedDecisionsEndInTime(t *testing.T) {
 		}
 	}
 }
+
+// Each move makes queues of its own, and every ranking searches the queues of its shard.
+func TestTheQueuesOfAMoveEndWithTheirDecisions(t *testing.T) {
+	s, rng := emptyStore(), rand.New(rand.NewPCG(1, 2))
+	now := s.Now().At
+	for i := range 3600 {
+		s.Take([]Moved{{Decision: *newDecision(s, now-decision.Time(i*1000), rng)}})
+	}
+	wantEnded(t, s, now+2*hour, 3600)
+	if got := len(s.shards[0].queues); got != 0 {
+		t.Errorf("got %d queues in a shard, want none", got)
+	}
+}

@@ -93,6 +93,9 @@ func TestAnErasureOutlastsADiskThatRefusesIt(t *testing.T) {
 	if l.Complete(); !l.Stats().ErasuresFailing || !l.erasingIn("acme/file") {
 		t.Error("nothing says that the erasure waits")
 	}
+	if l.erasingIn("other/file") {
+		t.Error("the files of another tenant wait too")
+	}
 	check(t, os.Rename(blocked, filepath.Join(t.TempDir(), "away")))
 	l.Complete()
 	if got, _ := readIDs(t, o.Dir); len(got) > 0 || l.Stats().ErasuresFailing {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/praetor-engine/praetor/internal/durable"
+	"github.com/praetor-engine/praetor/internal/erasure"
 )
 
 // shippedName is the file in the log's directory that names, a line each, the complete files
@@ -66,7 +67,10 @@ func formatOf(path string) Format { return Format(strings.TrimPrefix(filepath.Ex
 func (l *Log) erasingIn(path string) bool {
 	f := l.files
 	f.mu.Lock()
-	unwritten := len(f.unwritten) > 0
+	unwritten := len(f.unwritten) >= erasure.Max // those of any tenant may be missing
+	for request := range f.unwritten {
+		unwritten = unwritten || tenantOf(request) == tenantOf(path)
+	}
 	f.mu.Unlock()
 	if unwritten {
 		return true

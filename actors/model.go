@@ -68,7 +68,7 @@ func (a *modelActor) learn(b Initial) {
 		}
 		a.beginEvidence(b.At)
 		if b.State != nil {
-			return a.load(b.State)
+			return a.load(b.State, b.Restored)
 		}
 		if err := a.make(b.JSON); err != nil || b.Since == nil {
 			return err
@@ -227,11 +227,15 @@ func (a *modelActor) make(state []byte) error {
 	return nil
 }
 
-func (a *modelActor) load(state []byte) error {
+func (a *modelActor) load(state []byte, restored bool) error {
 	if a.typ == nil {
 		return fmt.Errorf("model type %q is not known to this build", a.spec.Type)
 	}
-	l, err := a.typ.Load(*a.spec, string(state))
+	load := a.typ.Load
+	if restored && a.typ.Restore != nil {
+		load = a.typ.Restore
+	}
+	l, err := load(*a.spec, string(state))
 	if err != nil {
 		return err
 	}
@@ -288,7 +292,7 @@ func (a *modelActor) install(msg *Install) error {
 		defer msg.Since.Close()
 	}
 	old := a.learner
-	if err := a.load(msg.State); err != nil {
+	if err := a.load(msg.State, false); err != nil {
 		return err
 	}
 	if s, ok := a.learner.(learn.Successor); ok && msg.Since != nil {
@@ -320,7 +324,7 @@ func (a *modelActor) configure(msg *Configure, before *learn.Spec) error {
 	if SameLearner(*before, *a.spec) {
 		return nil
 	}
-	return a.load(a.learner.AppendState(nil))
+	return a.load(a.learner.AppendState(nil), false)
 }
 
 // SameLearner reports whether a learner of one spec goes on under the other as it is: what

@@ -99,6 +99,8 @@ type Initial struct {
 	Fault *Fault
 	Index uint64 // log index of the entry that makes the model
 	At    int64  // of that entry, as in Observe; 0 for a model that existed before
+	// Restored says that State is of a snapshot. It must load unchanged: other nodes go on with it.
+	Restored bool
 	// Account is charged for the state before the write that changes it has passed; nil: none is.
 	Account Account
 

@@ -4,6 +4,7 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -69,5 +70,25 @@ func TestOutcomeTypesOfAMovedTenantAreAsAfterARestart(t *testing.T) {
 	}
 	if len(places[0]) == 0 || !slices.Equal(places[0], places[1]) {
 		t.Errorf("got the places %v; a rename would store them, and the nodes would differ", places)
+	}
+}
+
+// A change of the config seeds bootstrap offers while there is room, as in older builds. A restart seeds none.
+func TestBootstrapOfANearlyFullBandit(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	m := n.model("m", decision.ThompsonBandit, "config", `{"maxArms":32}`)
+	for i := range 31 {
+		n.offersOf(m.ID, strconv.Itoa(i), 1, 1)
+	}
+	must2(n.Registry.UpdateModel(n.ctx, n.w(), m.ID, with(t, catalogue.ModelFields{}, "config", `{"maxArms":32,"bootstrap":{"seeded":{"rate":0.5,"weight":10}}}`)))
+	if !strings.Contains(n.state(m.ID), "seeded") {
+		t.Fatal("the new bootstrap offer has no arm")
+	}
+	n.offersOf(m.ID, "next", 1, 1) // the idle arm makes room
+	n.snapshot()
+	want := n.state(m.ID)
+	if got := n.restart(t).state(m.ID); got != want || strings.Contains(got, "seeded") {
+		t.Errorf("after a restart: got %s, want %s, without the bootstrap offer", got, want)
 	}
 }

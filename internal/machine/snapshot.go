@@ -210,7 +210,7 @@ func (m *Machine) restoreModel(rec *catalogue.ModelRecord, initials map[string]a
 	if err != nil && b.Fault == nil {
 		b.Fault = &actors.Fault{Index: index, Reason: "its configuration cannot be loaded: " + err.Error()}
 	}
-	b.Spec, b.Index = &spec, index
+	b.Spec, b.Index, b.Restored = &spec, index, true
 	mr := m.spawn(rec, b)
 	if f := mr.Actor.Published().Fault; f != nil && b.State != nil {
 		m.log.Error().Str("tenant", rec.TenantID).Str("model", rec.ID).Str("reason", f.Reason).

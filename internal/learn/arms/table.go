@@ -187,16 +187,13 @@ func (t *Table[S, P]) WithRoom(last func(*S) int64) *Table[S, P] {
 	cells := t.Owned()
 	slices.SortStableFunc(cells, func(a, b *Cell[S, P]) int { return cmp.Compare(last(&b.State), last(&a.State)) })
 	next := new(Table[S, P])
-	for _, c := range cells[:len(cells)-Room(len(cells))] {
+	for _, c := range cells[:len(cells)-max(len(cells)/16, 1)] {
 		added := next.Add(c.ID)
 		added.State = c.State
 		next.Touch(added)
 	}
 	return next
 }
-
-// Room returns how many of n arms WithRoom drops.
-func Room(n int) int { return max(n/16, 1) }
 
 // load returns a published slice, nil before there is one.
 func load[T any](p *atomic.Pointer[[]T]) []T {

@@ -87,8 +87,13 @@ func New(spec learn.Spec, state json.RawMessage) (learn.Learner, error) {
 }
 
 // Load makes a learner from its configuration and a state that AppendState
-// wrote.
-func Load(spec learn.Spec, state string) (learn.Learner, error) {
+// wrote. Bootstrap offers without an arm get one while there is room.
+func Load(spec learn.Spec, state string) (learn.Learner, error) { return load(spec, state, true) }
+
+// Restore is Load without new arms: a bootstrap offer that has made room must stay away.
+func Restore(spec learn.Spec, state string) (learn.Learner, error) { return load(spec, state, false) }
+
+func load(spec learn.Spec, state string, seeds bool) (learn.Learner, error) {
 	var problems decision.Problems
 	l := newLearner(parseConfig(&spec, &problems))
 	if err := problems.Err(); err != nil {
@@ -97,7 +102,7 @@ func Load(spec learn.Spec, state string) (learn.Learner, error) {
 	if err := l.readState(state); err != nil {
 		return nil, err
 	}
-	if most := l.config.maxArms; l.table.Len() > most-arms.Room(most) { // a bootstrap offer may have made room, and must stay away
+	if !seeds {
 		l.config.bootstrap = slices.DeleteFunc(l.config.bootstrap, func(s seed) bool { return l.table.Find(s.offerID) == nil })
 	}
 	l.start()

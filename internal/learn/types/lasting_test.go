@@ -21,7 +21,11 @@ func given(t *testing.T, kind decision.ModelType, config string, state []byte) (
 	}
 	l := must(table[kind].New(learn.Spec{Type: kind, Config: []byte(config)}, state))
 	return l, func(config string) learn.Learner {
-		return must(table[kind].Load(learn.Spec{Type: kind, Config: []byte(config)}, string(l.AppendState(nil))))
+		load := table[kind].Restore
+		if load == nil {
+			load = table[kind].Load
+		}
+		return must(load(learn.Spec{Type: kind, Config: []byte(config)}, string(l.AppendState(nil))))
 	}
 }
 

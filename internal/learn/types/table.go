@@ -30,7 +30,7 @@ var table = map[decision.ModelType]*Type{
 		New: boosted.New, ItemBytes: columnBytes, Load: boosted.Load,
 	},
 	decision.ThompsonBandit: {
-		New: thompson.New, Load: thompson.Load, Train: thompson.Train, AlwaysLearns: true, Unlearns: true,
+		New: thompson.New, Load: thompson.Load, Restore: thompson.Restore, Train: thompson.Train, AlwaysLearns: true, Unlearns: true,
 	},
 	decision.EpsilonGreedy: {
 		New: epsilon.New, Load: epsilon.Load, Train: epsilon.Train, AlwaysLearns: true, Unlearns: true,

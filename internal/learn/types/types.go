@@ -24,6 +24,8 @@ type Type struct {
 	ItemBytes int
 	// Load makes a learner from the configuration and a binary state.
 	Load func(spec learn.Spec, state string) (learn.Learner, error)
+	// Restore takes the place of Load for a snapshot, if Load may add to the state; else nil.
+	Restore func(spec learn.Spec, state string) (learn.Learner, error)
 	// Train fits the model; nil for types that cannot be trained.
 	Train func(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.TrainOptions) (learn.Trained, error)
 	// AlwaysLearns says that every outcome changes the learned state;

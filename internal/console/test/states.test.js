@@ -865,3 +865,21 @@ state("an offer without answers has no rate", async ({ page, api, says }) => {
   await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
   assert.doesNotMatch(await says(`models/${m.id}`, /What it has seen[^]*pen\t.*\tno answers yet/), /Chance to be best/);
 });
+
+state("a list that grows stays current after 200 other pages", async ({ page, says }) => {
+  await says("customers");
+  await page.evaluate(async () => {
+    const real = fetch;
+    for (let i = 0; i < 200; i++) await new Promise((next) => {
+      window.fetch = (url, options) => (url.includes("/events") ? real(url, options) : (url.endsWith(`=c${i}`) && next(), Response.json({ data: [], pagination: {} })));
+      history.replaceState(null, "", `#/customers/c${i}`);
+      dispatchEvent(new Event("hashchange"));
+    });
+    window.fetch = real;
+  });
+  let names, message;
+  await page.route("**/v1/experiments?*", (r) => r.fulfill({ json: { data: names.map((name) => ({ id: name, name, status: "active", createdAt: new Date(0) })), pagination: {} } }));
+  await page.route("**/results?*", (r) => r.fulfill({ status: 503, json: { error: { message } } })); // shown as the verdict
+  await page.route("**/v1/events?*", (r) => r.fulfill({ json: { data: [{}] } }));
+  for ([names, message] of [[["A"], "First"], [["A", "B"], "Second"], [["A", "B"], "Third"]]) await says("tests", ...names.map((name) => new RegExp(`${name}\\s+${message}`)));
+}, /503/);

@@ -155,7 +155,8 @@ export function useGets<T = any>(paths: string[]): Resource<T>[] {
     });
     return () => entries.forEach((e, i) => {
       e.draw.delete(f);
-      if (resources.size > 200 && !e.draw.size) resources.delete(paths[i]); // old figures of other pages
+      // Old figures of other pages go. Not at once: when the list of paths changes, most are followed again.
+      queueMicrotask(() => { if (resources.size > 200 && !e.draw.size) resources.delete(paths[i]); });
     });
   }, [paths.join(" "), session.key, session.tenant]);
   return entries.map((e, i) => ({ data: e.data, error: e.error, again: () => { void load(paths[i], e); } }));

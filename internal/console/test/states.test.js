@@ -883,3 +883,17 @@ state("a list that grows stays current after 200 other pages", async ({ page, sa
   await page.route("**/v1/events?*", (r) => r.fulfill({ json: { data: [{}] } }));
   for ([names, message] of [[["A"], "First"], [["A", "B"], "Second"], [["A", "B"], "Third"]]) await says("tests", ...names.map((name) => new RegExp(`${name}\\s+${message}`)));
 }, /503/);
+
+state("answers of nodes with and without a leader cause no flood of requests", async ({ page, says }) => {
+  await says("models", /There are no models yet/);
+  const loads = await page.evaluate(() => new Promise((done) => {
+    const real = fetch;
+    let stale = false, polls = 0, loads = 0;
+    window.fetch = async (url, options) => {
+      if (url.includes("/monitoring")) loads++;
+      if (loads > 5 || (url.includes("/events") && ++polls === 4)) { window.fetch = real; done(loads); }
+      return new Response(await (await real(url, options)).text(), { headers: { "X-Stale": (stale = !stale) } });
+    };
+  }));
+  assert.ok(loads <= 5, `${loads} loads for at most three polls`);
+});

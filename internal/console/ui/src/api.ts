@@ -65,18 +65,22 @@ export async function call<T = any>(method: string, path: string, body?: unknown
   return json as T;
 }
 
+/** When `follow` last refreshed the page; 0 makes its next step do so. An answer must not refresh the
+ *  page itself: behind a balancer, answers of a good and a bad node would do that without end. */
+let asked = 0;
+
 function setLost(lost: boolean): void {
   if (lost === !!session.lost) return;
   session.lost = lost ? Date.now() : 0;
   changed();
-  if (!lost) refresh();
+  if (!lost) asked = 0;
 }
 
 function setStale(stale: boolean): void {
   if (stale !== session.stale) {
     session.stale = stale;
     changed();
-    refresh(); // what was loaded before may say otherwise
+    asked = 0; // what was loaded before may say otherwise
   }
 }
 
@@ -188,7 +192,7 @@ export async function all<T>(path: string, pages = 10): Promise<T[]> {
 /** Asks for events while the tab is visible, and refreshes the page after each. Outcomes make
  *  no events, so figures are also read again every 15 seconds. */
 export function follow(): () => void {
-  let cursor = "latest", asked = 0, stopped = false, timer = 0;
+  let cursor = "latest", stopped = false, timer = 0;
   const step = async () => {
     if (!document.hidden && session.key) {
       try {

@@ -897,3 +897,11 @@ state("answers of nodes with and without a leader cause no flood of requests", a
   }));
   assert.ok(loads <= 5, `${loads} loads for at most three polls`);
 });
+
+state("Play ranks again when it starts over after its first hundred", async ({ page, says, click }) => {
+  await says("play", /Likely yes/);
+  await click("Yes to Home Loan");
+  await says("", /Yes to Home Loan: /);
+  await Promise.all([page.waitForResponse(/dryRun=true/), click("Start over")]);
+  assert.doesNotMatch(await says(""), /Yes to Home Loan: /);
+});

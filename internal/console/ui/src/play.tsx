@@ -60,7 +60,7 @@ function Sandbox({ me, tell }: { me: Me; tell: (text: string) => void }) {
     <div>
       {error && <Problem error={error} again={begin} />}
       {!at && !error && <Waiting rows={8} />}
-      {at && <One as={at.as} model={{ id: at.model, name: "the bandit", modelType: "contextual_bandit" }} offers={known} fields={[{ name: "segment", kind: "category", values: segments, start: "student" }, { name: "age", kind: "number", start: 24 }]} round={hundreds.length} />}
+      {at && <One as={at.as} model={{ id: at.model, name: "the bandit", modelType: "contextual_bandit" }} offers={known} fields={[{ name: "segment", kind: "category", values: segments, start: "student" }, { name: "age", kind: "number", start: 24 }]} round={last} />}
       {at && <Crowd hundreds={hundreds} busy={busy} more={more} again={again} />}
     </div>
   );

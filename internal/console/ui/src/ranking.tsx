@@ -2,7 +2,7 @@
 import { h, Fragment } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { call } from "./api";
-import { customer } from "./crowd";
+import { customer, type Hundred } from "./crowd";
 import { amount, field, list, pairs, pct, points, typed } from "./format";
 import { Act, ActionsHead, AmountInput, Dialog, Problem, Scroll, Waiting } from "./parts";
 import { channel, inputs, mostOffers, type Field, type Offer } from "./recall";
@@ -15,7 +15,7 @@ const learnsAtOnce = (m: any): boolean => atOnce.includes(m.modelType) || (m.mod
 const fixed = (m: any): boolean => ["scorecard", "external_endpoint"].includes(m.modelType);
 
 interface OneProps {
-  model: { id: string; name: string; modelType: string }; offers: Offer[]; fields?: Field[]; round?: number; as?: string; tell?: (text: string) => void;
+  model: { id: string; name: string; modelType: string }; offers: Offer[]; fields?: Field[]; round?: Hundred; as?: string; tell?: (text: string) => void;
   real?: boolean; // a model of the tenant, not of the sandbox
   past?: any; // the interaction of a real customer, for whom nobody may answer
 }

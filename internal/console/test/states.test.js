@@ -905,3 +905,11 @@ state("Play ranks again when it starts over after its first hundred", async ({ p
   await Promise.all([page.waitForResponse(/dryRun=true/), click("Start over")]);
   assert.doesNotMatch(await says(""), /Yes to Home Loan: /);
 });
+
+state("the end of a certificate has its year", async ({ page, api, says }) => {
+  const json = await api("GET", "v1/cluster");
+  json.nodes[0].certificates = [{ of: "node", expires: "2036-01-02T00:00:00Z" }];
+  await says("models", /There are no models yet/);
+  await page.route("**/v1/cluster", (r) => r.fulfill({ json }));
+  assert.match(await says("system", /node 2 Jan/), /node 2 Jan 2036/);
+});

@@ -48,7 +48,7 @@ function Nodes({ cluster }: { cluster: any }) {
             <td>{n.healthy ? "healthy" : <span class="critical"><i aria-hidden="true">◆</i> {n.problem ?? "not healthy"}</span>}</td>
             <td class="n">{n.appliedIndex == null ? "–" : num(Math.max(0, cluster.appliedIndex - n.appliedIndex))}</td>
             <td class="n wide">{n.role === "leader" ? "" : n.lastContactMs == null || n.lastContactMs < 0 ? "never" : `${num(n.lastContactMs)}\u202fms ago`}</td>
-            <td class="wide quiet">{n.version ?? ""}</td><td class="wide quiet">{(n.certificates ?? []).map((x: any) => `${x.of} ${day(x.expires)}`).join(", ") || "none"}</td></tr>
+            <td class="wide quiet">{n.version ?? ""}</td><td class="wide quiet">{(n.certificates ?? []).map((x: any) => `${x.of} ${day(x.expires)} ${new Date(x.expires).getUTCFullYear()}`).join(", ") || "none"}</td></tr>
         ))}</tbody>
       </table>
       {cluster.nodes.some((n: any) => !n.healthy) && <p class="quiet">What is wrong, and what to do: <Command>praetor doctor</Command></p>}

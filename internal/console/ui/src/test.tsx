@@ -18,7 +18,7 @@ export const Test = ({ id }: { id: string }) => (isOptimization(id) ? <Optimizat
 function Experiment({ id }: { id: string }) {
   const path = `v1/experiments/${encodeURIComponent(id)}`;
   const experiment = useGet<any>(path), results = useGet<any>(resultsOf(id));
-  const e = experiment.data, r = results.data, names = useNames(e ? "" : null); // a challenger may be of another family
+  const e = experiment.data, r = results.data, names = useNames(); // a challenger may be of another family
   const family = useGet<any>(e?.family ? `v1/families/${encodeURIComponent(e.family)}` : null).data, unanswered = useUnanswered(e, family);
   if (!e) return experiment.error ? <Problem error={experiment.error} again={experiment.again} /> : <Waiting />;
   const verdict = r && conclusion(e, r, names);

@@ -36,10 +36,9 @@ export interface Conclusion { answer: string; text: string; winner?: any; earner
 
 export const variantName = (v: string): string => (v === "__champion__" ? "Champion" : v === "__holdout__" ? "Holdout" : v);
 
-/** The names of a family's models by their ids, or of all models; null: of none yet. */
-export function useNames(family?: string | null): Map<string, string> {
-  const data = useGet<any>(family === null ? null : family ? `v1/families/${encodeURIComponent(family)}` : "+v1/families").data;
-  return new Map((family ? [data] : data ?? []).flatMap((f: any) => f?.members ?? []).map((m: any) => [m.modelId, m.name]));
+/** The names of all models by their ids. */
+export function useNames(): Map<string, string> {
+  return new Map((useGet<any[]>("+v1/families").data ?? []).flatMap((f) => f.members).map((m: any) => [m.modelId, m.name]));
 }
 
 /** 1 where a comparison shows more than the champion, −1 where less, else 0. */

@@ -27,7 +27,8 @@ POLICIES ?=
 # Of `make bench`: where the runs are added to, and runs of another build to compare them with.
 RUNS ?= .bench/runs.jsonl
 STORED ?=
-DATA ?= ./data
+# Not from the environment, where DATA often names something else: `make clean` removes it.
+DATA := ./data
 # Of `make chaos`: how many rounds in all, and where they are recorded.
 ROUNDS ?= 300
 # Of `make rolling`: the commit to upgrade from.

@@ -86,7 +86,7 @@ lint: $(TOOLS)/staticcheck $(TOOLS)/deadcode ## gofmt, go vet, staticcheck, func
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$unformatted" ]; then echo "not gofmt-ed:"; echo "$$unformatted"; exit 1; fi
 	$(GO) vet ./...
 	$(TOOLS)/staticcheck ./...
-	@dead=$$($(TOOLS)/deadcode -tags hashicorpmetrics -test ./...); if [ -n "$$dead" ]; then echo "$$dead"; exit 1; fi
+	@dead=$$($(TOOLS)/deadcode -tags hashicorpmetrics -test ./...) || exit 1; if [ -n "$$dead" ]; then echo "$$dead"; exit 1; fi
 
 .PHONY: vulncheck
 vulncheck: $(TOOLS)/govulncheck ## look for known vulnerabilities in what the code calls; needs the internet, or VULNDB=file:///DIR

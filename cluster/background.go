@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 	"github.com/praetor-engine/praetor/cluster/commit"
 	"github.com/praetor-engine/praetor/cluster/logentry"
+	"github.com/praetor-engine/praetor/cluster/logstore"
 	"github.com/praetor-engine/praetor/snapshot"
 )
 
@@ -132,7 +134,7 @@ func (n *Node) raiseHighWater() {
 	if n.full.is.Load() {
 		return
 	}
-	_, err := os.Stat(n.dir.Log.Path) // it is open, so it would take writes that no start can read
+	_, err := os.Stat(filepath.Join(n.cfg.DataDir, logstore.FileName)) // it is open, so it would take writes that no start can read
 	if err == nil {
 		err = n.writeMarks()
 	}

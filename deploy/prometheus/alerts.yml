@@ -159,7 +159,7 @@ groups:
           runbook: docs/runbook.md#praetorbackupsofanothercluster
 
       - alert: PraetorLakeLags
-        expr: max(praetor_lake_lag_seconds) > 3600
+        expr: max by (job, namespace) (praetor_lake_lag_seconds) > 3600
         labels: {severity: warning}
         annotations:
           summary: "The lake lags by {{ $value | humanizeDuration }}"

@@ -74,7 +74,7 @@ func (s *Shares) Of(tenant string) *Share {
 	if v, ok := s.tenants.Load(tenant); ok {
 		return v.(*Share)
 	}
-	v, _ := s.tenants.LoadOrStore(tenant, &Share{memory: Account{all: &s.charged}, changes: make(chan struct{}, ChangesUnderWay)})
+	v, _ := s.tenants.LoadOrStore(tenant, &Share{memory: Account{all: &s.charged}, changes: make(chan struct{}, ChangesUnderWay), lookUps: make(chan struct{}, 1)})
 	return v.(*Share)
 }
 
@@ -85,6 +85,7 @@ type Share struct {
 	Backlog Backlog
 	memory  Account
 	changes chan struct{} // see EnterChange
+	lookUps chan struct{} // see LookUp
 
 	all, ofFamily atomic.Int64 // see SetLearners
 

@@ -22,3 +22,17 @@ func (s *Share) EnterChange(ctx context.Context) error {
 
 // LeaveChange lets the next change in.
 func (s *Share) LeaveChange() { <-s.changes }
+
+// LookUp calls f, which reads the history for an outcome. A small request can cause megabytes of that,
+// so a tenant has one at a time.
+func (s *Share) LookUp(ctx context.Context, f func()) error {
+	select {
+	case s.lookUps <- struct{}{}:
+		defer func() { <-s.lookUps }()
+		f()
+		return nil
+	case <-ctx.Done():
+		return &decision.Error{Kind: decision.KindUnavailable, Reason: "tenant_share", Err: ctx.Err(),
+			Msg: "too many outcomes of this tenant name decisions that are not remembered; nothing was written: send fewer at a time, or send their modelId"}
+	}
+}

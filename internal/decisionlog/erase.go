@@ -164,10 +164,12 @@ func (f *files) eraseAll(all []string) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			f.backlogs[tenant].erasing = false
-			if delete(f.failing, tenant); err != nil {
+			if err != nil {
 				f.failing[tenant] = true
 				f.warn(fmt.Errorf("an erasure waits: %w", err))
 				f.failed = append(f.failed, paths...)
+			} else if !slices.ContainsFunc(f.failed, func(path string) bool { return tenantOf(path) == tenant }) {
+				delete(f.failing, tenant)
 			}
 		})
 		b.erasing = true

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"math"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/training"
+	"github.com/praetor-engine/praetor/internal/machine"
 )
 
 func TestAnErasureLeavesAnIDWithTheSameHash(t *testing.T) {
@@ -91,4 +93,19 @@ func TestBootstrapOfANearlyFullBandit(t *testing.T) {
 	if got := n.restart(t).state(m.ID); got != want || strings.Contains(got, "seeded") {
 		t.Errorf("after a restart: got %s, want %s, without the bootstrap offer", got, want)
 	}
+}
+
+func TestLookUpsOfForgottenDecisionsTakeTurns(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	o := outcome("accept", "c", "o")
+	o.DecisionID = "dec_ak2370vb59zbw0wbrzmw2mhk"
+	short, cancel := context.WithTimeout(n.ctx, 200*time.Millisecond)
+	defer cancel()
+	_ = n.Machine.Shares.Of(n.tenant).LookUp(n.ctx, func() {
+		if _, _, err := n.Outcomes.Respond(short, n.w(), now(), []machine.OutcomeInput{o}, nil); err == nil || !strings.Contains(err.Error(), "not remembered") {
+			t.Errorf("got %v, want that it waits for its turn", err)
+		}
+	})
+	n.record(o)
 }

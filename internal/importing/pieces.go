@@ -143,7 +143,7 @@ func decode(piece []byte) (o api.Outcome, err error) {
 	if err = decoder.Decode(&o); errors.Is(err, io.ErrUnexpectedEOF) {
 		err = errors.New("the object does not end on its line; of indented JSON, import the output of: jq -c . FILE")
 	} else if err != nil && err.Error() == `json: unknown field "interactionId"` {
-		err = errors.New("has an interactionId, as the lines of outcomes export do; an export cannot be imported: move the tenant or restore a backup, or keep only the fields of /respond")
+		err = errors.New("has an interactionId, as the lines of outcomes export do; an export cannot be imported: move the tenant or restore a backup")
 	} else if err != nil && (errors.As(err, new(*time.ParseError)) || strings.HasPrefix(err.Error(), "Time.UnmarshalJSON")) {
 		err = errors.New(`timestamp: must be a text with a zone, like "2026-07-01T09:30:00Z"`)
 	}

@@ -46,7 +46,7 @@ const (
 	BecauseEvidence     = "little_evidence"      // the leader has fewer than 100 outcomes
 	BecauseOutdated     = "outdated"             // the week had far fewer yeses than it believes
 	BecauseCandidates   = "different_candidates" // not all requests have the same offers
-	BecauseOtherServed  = "other_served"         // an offer with a lower rate is served most, as when it is worth more
+	BecauseOtherServed  = "other_served"         // offers with lower rates are served most, as when they are worth more
 )
 
 // The bounds of a verdict: one on the probability, as Scott ends a test with, and one on the
@@ -187,6 +187,13 @@ func (p *Policy) verdict(c thompson.Comparison) *Verdict {
 	return v
 }
 
+func servedOf(week []ArmCount, offerID string) float64 {
+	if at, found := slices.BinarySearchFunc(week, offerID, byOffer); found {
+		return float64(week[at].served())
+	}
+	return 0
+}
+
 // outdatedShare is the part of the believed rate that the week's rate must surely be below.
 const outdatedShare = 0.7
 
@@ -211,10 +218,8 @@ func (l *Life) checked(p *Policy, v *Verdict, week []ArmCount, today Date) *Verd
 		v.Because, v.Converged = BecauseOutdated, false
 	} else if l.candidatesDiffer(v.OfferID, week, today) {
 		v.Because, v.Converged = BecauseCandidates, false
-	} else if most := allocate(week, 0).Leader; most != "" && most != v.OfferID {
-		if b := p.Belief(most); b.Alpha/(b.Alpha+b.Beta) < v.Lower {
-			v.Because, v.Converged = BecauseOtherServed, false
-		}
+	} else if believed < v.Lower*served && servedOf(week, v.OfferID) < served/3 {
+		v.Because, v.Converged = BecauseOtherServed, false
 	}
 	return v
 }
@@ -228,16 +233,13 @@ const (
 // candidatesDiffer reports whether offers come and go between the week's requests, as with eligibility
 // rules. Their rates are then those of different customers.
 func (l *Life) candidatesDiffer(leader string, week []ArmCount, today Date) bool {
-	var returns, served uint64
+	var returns uint64
 	for _, d := range l.upTo(today) {
 		if d.Date > today-weekDays {
 			returns += d.Returns
 		}
 	}
-	if at, found := slices.BinarySearchFunc(week, leader, byOffer); found {
-		served = week[at].served()
-	}
-	return returns >= leastReturns && eligibleEvery*float64(returns) > returnsShare*float64(served)
+	return returns >= leastReturns && eligibleEvery*float64(returns) > returnsShare*servedOf(week, leader)
 }
 
 // collapse says why the allocation has collapsed; nil when it has not.

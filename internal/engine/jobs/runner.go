@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -44,6 +45,9 @@ const (
 
 // maxJobsKept is how many jobs are remembered after their end, the newest.
 const maxJobsKept = 1000
+
+// maxJobBytes bounds their results and errors together. A result has a whole model, and is in no quota.
+const maxJobBytes = 16 << 20
 
 // maxJobsQueued is how many jobs may wait for a worker. A tenant with its sandboxes may have as many
 // under way as there are places free: half of them when it is alone, which leaves room for others.
@@ -106,6 +110,7 @@ type Job struct {
 	trigger string
 	once    onceKey // of the request that started it
 	place   uint64  // in lists
+	bytes   int     // of its result or error, 0 until its end; guarded by Runner.mu
 	cancel  context.CancelFunc
 	Done    chan struct{} // closed at the end; then result, receipt and err stand
 	Result  Result
@@ -164,7 +169,6 @@ func (s *Runner) StartFor(w *core.Write, tenant, model, trigger string, work fun
 	s.byID[j.ID], s.training[model] = j, j
 	s.order, s.waiting = append(s.order, j), append(s.waiting, j)
 	s.next()
-	s.forget()
 	s.working.Go(func() { s.run(ctx, j, work) })
 	return j, nil
 }
@@ -212,6 +216,7 @@ func (s *Runner) run(ctx context.Context, j *Job, work func(context.Context, *Jo
 	}
 	s.leave(j)
 	s.CountFailure(j.trigger, j.Err)
+	s.forget(j)
 	j.finish()
 }
 
@@ -348,11 +353,28 @@ func guarded(ctx context.Context, j *Job, work func(context.Context, *Job) error
 	return work(ctx, j)
 }
 
-// forget drops the oldest finished jobs beyond the bound.
-func (s *Runner) forget() {
-	for len(s.order) > maxJobsKept && s.order[0].Snapshot().FinishedAt != 0 {
-		delete(s.byID, s.order[0].ID)
-		s.order = s.order[1:]
+// forget makes room for a job that ends. Of those that have ended, the oldest go if they are too many, and
+// the largest if they are too large.
+func (s *Runner) forget(j *Job) {
+	size := len(fmt.Sprint(j.Err))
+	if j.Err == nil {
+		result, _ := json.Marshal(&j.Result)
+		size += len(result)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ended := slices.DeleteFunc(slices.Clone(s.order), func(other *Job) bool { return other.bytes == 0 })
+	j.bytes = size
+	for _, other := range ended {
+		size += other.bytes
+	}
+	for len(ended) >= maxJobsKept || len(ended) > 0 && size > maxJobBytes {
+		goes := ended[0]
+		if len(ended) < maxJobsKept {
+			goes = slices.MaxFunc(ended, func(a, b *Job) int { return a.bytes - b.bytes })
+		}
+		delete(s.byID, goes.ID)
+		s.order, ended, size = without(s.order, goes), without(ended, goes), size-goes.bytes
 	}
 }
 

@@ -192,3 +192,32 @@ func TestOnlyOrphansAreCancelled(t *testing.T) {
 		r.Close()
 	}
 }
+
+func TestLargeResultsAreForgottenFirst(t *testing.T) {
+	s := NewRunner(1)
+	defer s.Close()
+	run := func(bytes int) *Job {
+		j, err := s.StartFor(&core.Write{}, "t1", "m", TriggerRequest, func(_ context.Context, j *Job) error {
+			j.Result.Model = &catalogue.Model{Name: strings.Repeat("x", bytes)}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		<-j.Done
+		return j
+	}
+	small := run(1)
+	for range 30 {
+		run(1 << 20)
+	}
+	if last := run(2 << 20); len(s.byID) > 16 || s.byID[small.ID] == nil || s.byID[last.ID] == nil {
+		t.Errorf("got %d jobs; want at most 16, with the small one and the last", len(s.byID))
+	}
+	for range maxJobsKept {
+		run(1)
+	}
+	if len(s.order) != maxJobsKept || s.byID[small.ID] != nil {
+		t.Errorf("got %d jobs, want the newest %d", len(s.order), maxJobsKept)
+	}
+}

@@ -23,6 +23,9 @@ func (s *Outcomes) EraseCustomer(ctx context.Context, w core.Write, customer str
 	if pepper == nil {
 		return core.Receipt{}, decision.Errorf(decision.KindUnavailable, "the cluster has no settings yet")
 	}
+	if err := s.Barrier(ctx); err != nil { // so that this node has all rows
+		return core.Receipt{}, err
+	}
 	shares, err := s.Machine.History.SharesHash(ctx, s.Machine.Directory.Tenants()[w.Principal.TenantID].Ordinal, customer)
 	if err != nil {
 		return core.Receipt{}, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -81,7 +82,10 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, w *core.Write, 
 			s.Lost.Add(1)
 		}
 		if mark, ok := pending.MarkOf(o.DecisionID); ok && !o.Joined && (o.ModelID == "" || o.Family == "") && scope == nil {
-			o.Family = cmp.Or(s.recordedFamily(t, o, mark), s.marks.family(&s.Machine.Directory, t.ID, mark))
+			if err := s.Machine.Shares.Of(t.Owner()).LookUp(ctx, func() { o.Family = s.recordedFamily(t, o, mark) }); err != nil {
+				return nil, err
+			}
+			o.Family = cmp.Or(o.Family, s.marks.family(&s.Machine.Directory, t.ID, mark))
 		}
 	}
 	for i := range outcomes {
@@ -195,7 +199,7 @@ func (s *Outcomes) recordedFamily(t catalogue.Tenant, o *decision.Outcome, mark 
 	}
 	for i := range page.Rows {
 		if r := &page.Rows[i]; r.DecisionID == o.DecisionID && r.Family != "" && (r.Joined || pending.Mark(r.Family) == mark) {
-			return r.Family
+			return strings.Clone(r.Family) // not the whole row
 		}
 	}
 	return ""

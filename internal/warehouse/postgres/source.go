@@ -183,6 +183,7 @@ func fault(ctx context.Context, title string, err error) error {
 
 // answered is what the database itself says, by its code (PostgreSQL, appendix A).
 func answered(place string, e *pgconn.PgError, connecting bool) error {
+	e = &pgconn.PgError{Severity: "ERROR", Code: fmt.Sprintf("%.5s", e.Code), Message: fmt.Sprintf("%.300s", e.Message)} // a job retains it
 	reason := warehouse.ReasonQuery
 	switch class := e.Code[:min(2, len(e.Code))]; {
 	case e.Code == "57014", e.Code == "55P03", e.Code == "25P03": // cancelled, no lock, idle for too long

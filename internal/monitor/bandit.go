@@ -218,7 +218,7 @@ func (l *Life) checked(p *Policy, v *Verdict, week []ArmCount, today Date) *Verd
 		v.Because, v.Converged = BecauseOutdated, false
 	} else if l.candidatesDiffer(v.OfferID, week, today) {
 		v.Because, v.Converged = BecauseCandidates, false
-	} else if believed < v.Lower*served && servedOf(week, v.OfferID) < served/3 {
+	} else if believed < v.Lower*served && servedOf(week, v.OfferID) < served/float64(2*len(week)) {
 		v.Because, v.Converged = BecauseOtherServed, false
 	}
 	return v

@@ -38,7 +38,7 @@ var Promises = []Promise{
 	{8, "A killed, paused or cut-off node comes back by itself and catches up.", "`TestThreeNodes`, `TestSnapshotInstall`, `TestMembershipUnderLoad`, `TestWipedNodeWaitsForItsID` (cluster)",
 		"after every fault all nodes are ready at one index within 60 s, and none ends by itself", nil},
 	{9, "No request reads or changes another tenant's objects.", "`TestTenantIsolation` (httpapi)", "", nil},
-	{10, "Replicas are equal.", "`TestMachinesAreDeterministic`, `TestStatesAreCompared`, `TestANodeThatDiffersIsOutOfService` (internal/engine)",
+	{10, "Replicas are equal.", "`TestMachinesAreDeterministic` (internal/machine), `TestStatesAreCompared`, `TestANodeThatDiffersIsOutOfService` (internal/engine)",
 		"models with their state, registries, interactions, summaries and keys compared byte by byte at one index, and the nodes' digests", nil},
 }
 

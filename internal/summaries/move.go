@@ -60,6 +60,7 @@ func (t *Table) refill() error {
 func (t *Table) spill(sh *shard, c uint32, number uint64) bool {
 	e := *sh.customers.at(c)
 	id := sh.keys.text(e.key, e.keyLen)
+	slot := slotHash(id) // now: removeCustomer frees the bytes of id
 	t.disk.record = appendRecord(t.disk.record[:0], id, e.offers, sh.rows.dir, e.rows)
 	if !t.disk.put(keyOf(t.space, sh.number, number), t.disk.record) {
 		return false
@@ -74,7 +75,7 @@ func (t *Table) spill(sh *shard, c uint32, number uint64) bool {
 		sh.removeRow(c, 0)
 	}
 	sh.removeCustomer(c)
-	sh.onDisk.insert(slotHash(id), number)
+	sh.onDisk.insert(slot, number)
 	sh.rowsOnDisk += int64(e.offers)
 	return true
 }

@@ -996,7 +996,7 @@ paths:
 
         The rollback guard judges a model that is to be champion by what is known, in `metricsSnapshot` or else in the model's metrics: `auc`
         more than 5 % below that of the champion (as it was promoted, or else as it is), `psi.<feature>` over 0.25, `errorRate` over 0.02,
-        `logLoss` more than 10 % above the champion's, `calibration` (mean score by positive rate; below 1, its inverse) more than 25 % above the champion's.
+        `logLoss` more than 10 % above the champion's (a stored one allowing for a higher `positiveRate`), `calibration` (mean score by positive rate; below 1, its inverse) more than 25 % above the champion's.
         It refuses with 400 and the reason `rollback_guard`, and nothing is changed; `bypassRollbackGuard` permits it.
 
         60 requests in any 60 seconds are permitted to a tenant, on all nodes together. Every request with the role counts, refused ones

@@ -77,7 +77,7 @@ func (l *Log) erasingIn(path string) bool {
 	}
 	entries, err := entriesOf(filepath.Join(l.options.Dir, filepath.Dir(path)))
 	return err != nil || slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		return ownName.MatchString(e.Name()) && slices.Contains([]string{endErase, endUndo, endMissed}, filepath.Ext(e.Name()))
+		return slices.Contains([]string{endErase, endUndo, endMissed}, filepath.Ext(e.Name())) && ownName.MatchString(e.Name())
 	})
 }
 

@@ -19,11 +19,11 @@ import (
 
 func TestAnErasureLeavesAnIDWithTheSameHash(t *testing.T) {
 	t.Parallel()
-	const anna, twin = "anna.schmidt@example.com", "69Mbvn5mW60k@example.com"
+	const anna, colliding = "anna.schmidt@example.com", "69Mbvn5mW60k@example.com"
 	n := fresh(t)
-	n.record(outcome("accept", anna, "o"), outcome("accept", twin, "o"))
+	n.record(outcome("accept", anna, "o"), outcome("accept", colliding, "o"))
 	id, _ := n.decide(n.model("m", decision.ContextualBandit).ID, anna, travel)
-	if _, err := n.Outcomes.EraseCustomer(n.ctx, n.w(), twin); err != nil {
+	if _, err := n.Outcomes.EraseCustomer(n.ctx, n.w(), colliding); err != nil {
 		t.Fatal(err)
 	}
 	n.respond(id, "accept")

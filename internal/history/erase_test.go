@@ -8,14 +8,14 @@ import (
 
 // The count must not depend on how far a node has swept, nor on a restart.
 func TestErasureOfAnIDWithTheHashOfAnother(t *testing.T) {
-	const anna, twin = "anna.schmidt@example.com", "69Mbvn5mW60k@example.com"
+	const anna, colliding = "anna.schmidt@example.com", "69Mbvn5mW60k@example.com"
 	for _, how := range []string{"held", "swept", "restored"} {
 		opts := testOptions()
 		opts.fs = nil
 		s := openStore(t, opts)
-		a, b := record(1, anna, "o", decision.Positive, 1), record(1, twin, "o", decision.Positive, 1)
+		a, b := record(1, anna, "o", decision.Positive, 1), record(1, colliding, "o", decision.Positive, 1)
 		apply(t, s, 1, entry{at: 1, ops: []op{a, a}})
-		for id, want := range map[string]bool{anna: false, twin: true} {
+		for id, want := range map[string]bool{anna: false, colliding: true} {
 			if got, err := s.SharesHash(t.Context(), 1, id); got != want || err != nil {
 				t.Errorf("SharesHash(%s) = %v, %v", id, got, err)
 			}

@@ -41,7 +41,7 @@ func (s *Store) ScanFrom(ctx context.Context, tenant uint32, after, upTo uint64,
 }
 
 // Before returns the log index after which a tenant has its last n rows, and the others of their
-// entries. It is 0 if there are fewer. Erased rows count until a compaction drops them.
+// entries. It is 0 if there are fewer. Erased rows count until retention drops them.
 func (s *Store) Before(tenant uint32, n int) (index uint64, err error) {
 	v, err := s.OpenScan(tenant, 0, s.Applied())
 	if err != nil {

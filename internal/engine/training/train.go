@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -169,14 +170,15 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if s.Level() < command.LevelEvidence {
 		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.EvidenceOf(&rec.Model, &spec).Blends())...)
 	}
+	after := sync.OnceValue(func() learn.View { return viewOf(&spec, trained.State) })
 	if t, ok := types.Of(spec.Type); ok && rec.Untrained() && before != nil && !t.Stateless && !t.Learns(&spec) {
-		if err := s.checkImported(ctx, before, viewOf(&spec, trained.State), src, &trained.Metrics, trigger); err != nil {
+		if err := s.checkImported(ctx, before, after(), src, &trained.Metrics, trigger); err != nil {
 			return err
 		}
 	}
 	src.Describe(&trained.Metrics) // before a scan that may end early
 	if spec.Type == decision.LogisticRegression || spec.Type == decision.OnlineLearner {
-		more, err := tailWarnings(ctx, viewOf(&spec, trained.State), src)
+		more, err := tailWarnings(ctx, after(), src)
 		if err != nil {
 			return err
 		}

@@ -5,10 +5,10 @@ package arms
 
 import (
 	"cmp"
-	"hash/maphash"
 	"slices"
 	"sync/atomic"
 
+	"github.com/praetor-engine/praetor/internal/hash"
 	"github.com/praetor-engine/praetor/internal/intern"
 )
 
@@ -66,9 +66,6 @@ type Sorted[S, P any] struct {
 // firstSlots is the size of a table with an arm: most models have a handful of offers.
 const firstSlots = 8
 
-// seed decides only where an arm lies, never a result.
-var seed = maphash.MakeSeed()
-
 // Len returns how many arms the owner has added.
 func (t *Table[S, P]) Len() int { return len(t.cells) }
 
@@ -88,7 +85,7 @@ func (t *Table[S, P]) Find(id string) *Cell[S, P] {
 		return nil
 	}
 	mask := uint64(len(slots) - 1)
-	for i := maphash.String(seed, id) & mask; ; i = (i + 1) & mask {
+	for i := hash.LocalText(id) & mask; ; i = (i + 1) & mask {
 		c := slots[i].Load()
 		if c == nil || c.ID == id {
 			return c
@@ -117,7 +114,7 @@ func (t *Table[S, P]) Add(id string) *Cell[S, P] {
 
 func (t *Table[S, P]) place(slots []atomic.Pointer[Cell[S, P]], c *Cell[S, P]) {
 	mask := uint64(len(slots) - 1)
-	i := maphash.String(seed, c.ID) & mask
+	i := hash.LocalText(c.ID) & mask
 	for slots[i].Load() != nil {
 		i = (i + 1) & mask
 	}

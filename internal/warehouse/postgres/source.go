@@ -195,5 +195,5 @@ func answered(place string, e *pgconn.PgError, connecting bool) error {
 	case class == "08", class == "53", class == "57", class == "40":
 		reason = warehouse.ReasonUnreachable
 	}
-	return warehouse.Fault(reason, e, "%s: the database says: %.300s (%s)", place, e.Message, e.Code)
+	return warehouse.Fault(reason, e, "%s: the database says: %s (%s)", place, e.Message, e.Code)
 }

@@ -99,7 +99,7 @@ const (
 // brings a kind of command, or a field of one, raises it, and tags the field with it, in
 // a new kind one that is always set: `since:"4"`. The log refuses what needs the new level
 // until every member has such a build.
-const Level = 26
+const Level = 27
 
 // LevelUncount is the level from which the interactions of an erased customer are not counted.
 const LevelUncount = 7
@@ -128,7 +128,7 @@ const LevelOpenSilence = 14
 
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
-const LevelMoves = 25
+const LevelMoves = 27
 
 // LevelOfferNumbers is the level from which a contextual bandit samples an offer's numbers at every outcome.
 const LevelOfferNumbers = 15
@@ -150,6 +150,9 @@ const LevelBegan = 26
 
 // LevelSmooth is the level from which a weight does not jump with the learning rate, nor an arm to its prior.
 const LevelSmooth = 26
+
+// LevelSlopes is the level from which the offers of a logistic regression can have their own slopes.
+const LevelSlopes = 27
 
 // LevelSizedUndo is the level from which an undo reads only so many bytes in one entry.
 const LevelSizedUndo = 21

@@ -48,6 +48,28 @@ func TestCrossedSetsWaitForTheirLevel(t *testing.T) {
 	}
 }
 
+func TestSlopesWaitForTheirLevel(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	for from := 0; from < 2000; from += 1000 {
+		var all []machine.OutcomeInput
+		for i := from; i < from+1000; i++ {
+			o := outcome([]string{"click", "dismiss"}[(i%2+i%21/11)%2], fmt.Sprint("c", i), fmt.Sprint("o", i%2))
+			o.Attributes = decision.Row{{Name: "calls", Kind: decision.Number, Num: float64(i % 21)}}
+			all = append(all, o)
+		}
+		n.record(all...)
+	}
+	m := n.model("m", decision.LogisticRegression)
+	for _, level := range []uint8{command.LevelSlopes - 1, command.LevelSlopes} {
+		n.applyAtLevel(level)
+		n.train(m.ID)
+		if state := n.state(m.ID); strings.Contains(state, "calls × offer.id=o1") != (level == command.LevelSlopes) {
+			t.Errorf("level %d: got the state %s, want slopes only from level %d", level, state, command.LevelSlopes)
+		}
+	}
+}
+
 // An older node would ignore the sets of a given state, and score otherwise than its peers.
 func TestAStateWithCrossedSetsNeedsItsLevel(t *testing.T) {
 	t.Parallel()
@@ -91,6 +113,10 @@ func TestAStateWithCrossedSetsNeedsItsLevel(t *testing.T) {
 		}
 		if n.model("hash", kind, "modelState", state); n.Node.Level() != command.LevelCrossHash {
 			t.Errorf("a state with productHash: got level %d, want %d", n.Node.Level(), command.LevelCrossHash)
+		}
+		n.model("slopes", decision.LogisticRegression, "modelState", `{"weights":{"n":2},"crosses":{"weights":{"productHash":0,"n × offer.id=a":1}}}`)
+		if n.Node.Level() != command.LevelSlopes {
+			t.Errorf("a state with slopes: got level %d, want %d", n.Node.Level(), command.LevelSlopes)
 		}
 		n.stop()
 	}

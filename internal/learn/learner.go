@@ -105,9 +105,10 @@ type SharingView interface {
 
 // Part is what one field of a row adds to a score.
 type Part struct {
-	Field int // its place among those of the view, where not each has exactly one part
-	Sum   float64
-	Level uint64 // of the value, where the field is crossed with the offer, else 0
+	Field   int // its place among those of the view, where not each has exactly one part
+	Sum     float64
+	Level   uint64  // of the value, where the field is crossed with the offer, else 0
+	Centred float64 // the number less its mean, where offers have slopes for it
 }
 
 // ArmView is the view of a bandit, which chooses among offers.

@@ -28,6 +28,8 @@ type TrainOptions struct {
 	NoTerms bool
 	// OldCrosses makes crosses that builds below command.LevelCrossHash can read.
 	OldCrosses bool
+	// NoSlopes makes a logistic regression that builds below command.LevelSlopes can read.
+	NoSlopes bool
 	// Memory bounds the bytes of the names and values that a training counts, and of the rows
 	// that it caches; 0: any.
 	Memory int

@@ -138,7 +138,7 @@ func trainedCommand(m *Machine, mr *Model, revision, through uint64) (c command.
 	}
 	src := recorded{m, mr, &spec, through}
 	t, _ := types.Of(spec.Type)
-	trained, err := t.Train(context.Background(), spec, src, learn.TrainOptions{OldCrosses: !m.rules().CrossHash})
+	trained, err := t.Train(context.Background(), spec, src, learn.TrainOptions{OldCrosses: !m.rules().CrossHash, NoSlopes: true})
 	return command.InstallTraining{
 		ID: mr.ID, Revision: revision, Through: through, State: trained.State,
 		Metrics: json.RawMessage(`{"auc":0.5}`), SampleCount: trained.SampleCount,

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/catalogue"
@@ -129,15 +130,20 @@ func levelOf(state json.RawMessage) uint8 {
 	type offer struct{ FirstTerms *struct{} }
 	var s struct {
 		Crosses struct {
-			Sets        json.RawMessage                       // of a logistic regression
-			Weights     struct{ ProductHash json.RawMessage } // the same
-			ProductHash json.RawMessage                       // of an online learner
+			Sets        json.RawMessage            // of a logistic regression
+			Weights     map[string]json.RawMessage // the same
+			ProductHash json.RawMessage            // of an online learner
 		}
 		Offers []offer // of a contextual bandit
 	}
 	_ = json.Unmarshal(state, &s) // what is no object has none
+	for key := range s.Crosses.Weights {
+		if strings.Contains(key, "=") {
+			return command.LevelSlopes
+		}
+	}
 	switch {
-	case s.Crosses.ProductHash != nil, s.Crosses.Weights.ProductHash != nil:
+	case s.Crosses.ProductHash != nil, s.Crosses.Weights["productHash"] != nil:
 		return command.LevelCrossHash
 	case slices.ContainsFunc(s.Offers, func(o offer) bool { return o.FirstTerms != nil }):
 		return command.LevelTerms

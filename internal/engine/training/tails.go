@@ -14,7 +14,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/learn"
 )
 
-// All offers of a linear model share a number's slope, and all its large values are in one bin of the crosses. So if
+// All offers of an online learner, and of a logistic regression without slopes, share a number's slope, and all its large values are in one bin of the crosses. So if
 // large values speak for one offer alone, that offer scores too low there, and the others too high.
 
 const (
@@ -100,7 +100,7 @@ func tailWarnings(ctx context.Context, view learn.View, src learn.Source) ([]str
 				of := func(id string) string {
 					return fmt.Sprintf("offer %.64q scores %.2f for a rate of %.2f", id, tail[id].scores/tail[id].rows, tail[id].positives/tail[id].rows)
 				}
-				return []string{fmt.Sprintf("where %.64q is very %s, %s, and %s: all offers share a number's slope; use a contextual_bandit or gradient_boosted, or send the number as a category too",
+				return []string{fmt.Sprintf("where %.64q is very %s, %s, and %s: this model does not follow the number that far; use a contextual_bandit or gradient_boosted, or send the number as a category too",
 					name, [...]string{"low", "high"}[side], of(offers[n-1]), of(offers[0]))}, nil
 			}
 		}

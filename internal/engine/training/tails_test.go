@@ -45,7 +45,7 @@ func TestACountThatSpeaksForOneOffer(t *testing.T) {
 				}
 				spec := learn.Spec{Type: kind}
 				entry, _ := types.Of(kind)
-				trained, err := entry.Train(t.Context(), spec, src, learn.TrainOptions{})
+				trained, err := entry.Train(t.Context(), spec, src, learn.TrainOptions{NoSlopes: true})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -158,6 +158,7 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	options := learn.TrainOptions{
 		Seed: through, Progress: j.Report, PlainSets: s.Level() < command.LevelSets, Memory: src.Memory,
 		Before: before, NoTerms: s.Level() < command.LevelTerms, OldCrosses: s.Level() < command.LevelCrossHash,
+		NoSlopes: s.Level() < command.LevelSlopes,
 	}
 	trained, err := s.trainer(spec.Type)(ctx, spec, data, options)
 	if err == nil && src.MixSortedTable() {

@@ -75,6 +75,7 @@ type column struct {
 	deviation float64
 	values    []string          // of categories
 	index     map[string]uint32 // weight of a category
+	first     int               // that of values[0]; the others follow
 }
 
 // newEncoder chooses the features from the profile.
@@ -105,7 +106,7 @@ func newEncoder(p *profile, crosses *encode.Crosses, plainSets bool) encoder {
 			c.at = e.s
 			e.s++
 		}
-		c.index = make(map[string]uint32, len(c.values))
+		c.index, c.first = make(map[string]uint32, len(c.values)), e.weights
 		for _, v := range c.values {
 			c.index[v] = uint32(e.weights)
 			e.weights++

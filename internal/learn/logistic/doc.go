@@ -19,7 +19,7 @@
 //
 // Pairs of values have weights too (encode.Crosses). A set is crossed with the offer
 // by each member that has a weight, if the state lists it in crosses.sets. Training does not
-// cross a set in the pairs of config.crosses.
+// cross a set in the pairs of config.crosses. Each offer may have its own slope for each number (slopes.go).
 //
 // Training fits the weights of standardised numbers and of one-hot categories by
 // mini-batch stochastic gradient descent (see fit.go) and folds mean and standard

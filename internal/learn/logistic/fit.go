@@ -30,21 +30,26 @@ type model struct {
 	t    float64 // weight of the examples seen
 	w    []float64
 	z, n []float64 // sum of gradients less rate changes · w; sum of squared gradients
-	// The crosses follow the categories, the unused one of index 0 first; the bias
+	// The crosses follow the categories, the unused one of index 0 first, and then the slopes, offer by offer; the bias
 	// comes last in w, z, n and g.
 	g       []float64 // gradient of the batch
 	batch   uint32    // number of the batch, from 1
 	inBatch []uint32  // batch that a category's weight was last in
 	touched []uint32  // category weights in the batch
 	crossed int       // index of the first cross
+	sloped  int       // index of the first slope
+	offers  *column   // that have slopes; nil for none
 }
 
-func newModel(cfg *config, d *design, base float64) *model {
+func newModel(cfg *config, d *design, base float64, offers *column) *model {
 	size := d.n + d.weights + 1
 	if d.hasCrosses() {
 		size += 1 + encode.CrossBuckets
 	}
-	m := &model{cfg: cfg, base: base}
+	m := &model{cfg: cfg, base: base, sloped: size - 1, offers: offers}
+	if offers != nil {
+		size += d.n * len(offers.values)
+	}
 	m.w, m.z, m.n, m.g = make([]float64, size), make([]float64, size), make([]float64, size), make([]float64, size)
 	m.inBatch = make([]uint32, size-d.n-1)
 	m.crossed = d.n + d.weights
@@ -52,7 +57,7 @@ func newModel(cfg *config, d *design, base float64) *model {
 }
 
 // crosses returns the weights of the crosses.
-func (m *model) crosses() []float64 { return m.w[m.crossed : len(m.w)-1] }
+func (m *model) crosses() []float64 { return m.w[m.crossed:m.sloped] }
 
 func (m *model) bias() float64 { return m.base + m.w[len(m.w)-1] }
 
@@ -91,6 +96,12 @@ func (m *model) step(d *design, from, to int) {
 		m.touch(d.rowMembers(i), 0)
 		m.touch(d.rowCrosses(i), uint32(d.weights))
 		m.touch(d.rowMemberCrosses(i), uint32(d.weights))
+		if k := m.offerOf(d, i); k >= 0 {
+			first := m.sloped + k*d.n - d.n // among the weights after those of the numbers
+			for h := first; h < first+d.n && m.inBatch[h] != m.batch; h++ {
+				m.touch([]uint32{uint32(h)}, 0)
+			}
+		}
 	}
 	for i := from; i < to; i++ {
 		m.gradient(d, i)
@@ -132,6 +143,12 @@ func (m *model) margin(d *design, i int) float64 {
 	for j, v := range x {
 		sum += w[j] * float64(v)
 	}
+	if k := m.offerOf(d, i); k >= 0 {
+		w = m.w[m.sloped+k*d.n:][:len(x)]
+		for j, v := range x {
+			sum += w[j] * float64(v)
+		}
+	}
 	w = m.w[d.n:]
 	for _, h := range d.slots[i*d.s : (i+1)*d.s] {
 		sum += w[h]
@@ -161,6 +178,12 @@ func (m *model) gradient(d *design, i int) {
 	g := m.g[:len(x)]
 	for j, v := range x {
 		g[j] += err * float64(v)
+	}
+	if k := m.offerOf(d, i); k >= 0 {
+		g = m.g[m.sloped+k*d.n:][:len(x)]
+		for j, v := range x {
+			g[j] += err * float64(v)
+		}
 	}
 	g = m.g[d.n:]
 	for _, h := range d.slots[i*d.s : (i+1)*d.s] {

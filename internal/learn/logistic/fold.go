@@ -22,7 +22,9 @@ func (d *design) fold(m *model) *table {
 			b.number(c.name, w, c.mean)
 			f := b.field(c.name)
 			f.deviation, f.bounds = c.deviation, c.bounds
-			average += w * c.mean
+			slopes, added := d.foldSlopes(m, c)
+			f.slopes = slopes
+			average += w*c.mean + added
 		}
 		// What the average offer adds goes to the bias, so that it counts where the
 		// offer is not known.

@@ -60,6 +60,7 @@ func (l *learner) ResetInput(name string) bool {
 	next := *l.table
 	next.bias += l.table.fields[i].average
 	next.fields = slices.Delete(slices.Clone(next.fields), i, i+1)
+	next.link()
 	l.table = &next
 	return true
 }
@@ -76,11 +77,17 @@ func (l *learner) CheckRange() error {
 
 // Bytes implements learn.Sizer.
 func (l *learner) Bytes() int {
-	n := 8 * len(l.table.crosses)
+	n := 8*len(l.table.crosses) + 64*len(l.table.slopes)
 	for _, f := range l.table.fields {
 		n += 128 + len(f.name)
 		for category := range f.categories {
 			n += 48 + len(category)
+		}
+		for offer := range f.slopes {
+			n += 80 + len(offer)
+		}
+		if f.slopes != nil {
+			n += 256 // the smallest map
 		}
 	}
 	return n

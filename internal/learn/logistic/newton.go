@@ -16,23 +16,47 @@ const (
 	ridge = 0.02
 )
 
-// numberFit is the loss of some rows as a function of the numbers' weights and, last, the bias.
+// block is a weight for each number with a bias: those of all rows, or the slopes and the weight of one offer.
+type block struct {
+	weights, bias int   // indexes in model.w
+	rows          []int // that have them, ascending
+}
+
+// blocks returns that of all rows first.
+func (m *model) blocks(d *design) []block {
+	all := []block{{bias: len(m.w) - 1, rows: make([]int, d.rows)}}
+	for k := 0; m.offers != nil && k < len(m.offers.values); k++ {
+		all = append(all, block{weights: m.sloped + k*d.n, bias: d.n + m.offers.first + k})
+	}
+	for i := range d.rows {
+		all[0].rows[i] = i
+		if k := m.offerOf(d, i); k >= 0 {
+			all[1+k].rows = append(all[1+k].rows, i)
+		}
+	}
+	return all
+}
+
+// numberFit is the loss of some rows as a function of a block's weights and, last, its bias.
 type numberFit struct {
 	d                   *design
+	rows                []int
 	margins, curvatures []float64 // of each row
 	weights, descent    []float64
 	penalty             float64
 }
 
-func (m *model) numberFit(d *design, rows int) *numberFit {
+// numberFit takes the block's rows below end.
+func (m *model) numberFit(d *design, b block, end int) *numberFit {
+	n, _ := slices.BinarySearch(b.rows, end)
 	f := &numberFit{
-		d: d, margins: make([]float64, rows), curvatures: make([]float64, rows),
-		weights: m.w[:d.n], descent: make([]float64, d.n+1), penalty: ridge,
+		d: d, rows: b.rows[:n], margins: make([]float64, n), curvatures: make([]float64, n),
+		weights: m.w[b.weights:][:d.n], descent: make([]float64, d.n+1), penalty: ridge,
 	}
-	for i := range rows {
-		f.margins[i] = m.margin(d, i)
-		r := residualOf(d.labels[i], f.margins[i])
-		f.curvatures[i] = r.curvature
+	for k, i := range f.rows {
+		f.margins[k] = m.margin(d, i)
+		r := residualOf(d.labels[i], f.margins[k])
+		f.curvatures[k] = r.curvature
 		f.penalty += m.cfg.l2 * math.Abs(float64(d.labels[i]))
 		f.addRow(f.descent, r.sum, i)
 	}
@@ -57,8 +81,9 @@ func (f *numberFit) shift(step []float64, i int) float64 {
 }
 
 func (f *numberFit) loss(step []float64) (sum float64) {
-	for i, margin := range f.margins {
-		if margin += f.shift(step, i); f.d.labels[i] > 0 {
+	for k, i := range f.rows {
+		margin := f.margins[k] + f.shift(step, i)
+		if f.d.labels[i] > 0 {
 			margin = -margin
 		}
 		sum += math.Abs(float64(f.d.labels[i])) * (max(margin, 0) + math.Log1p(math.Exp(-math.Abs(margin))))
@@ -80,8 +105,8 @@ func (f *numberFit) solve(ctx context.Context) []float64 {
 		}
 		clear(curved)
 		addScaled(curved, f.penalty, direction)
-		for i, c := range f.curvatures {
-			f.addRow(curved, c*f.shift(direction, i), i)
+		for k, i := range f.rows {
+			f.addRow(curved, f.curvatures[k]*f.shift(direction, i), i)
 		}
 		length := size / dot(direction, curved)
 		addScaled(step, length, direction)
@@ -94,10 +119,9 @@ func (f *numberFit) solve(ctx context.Context) []float64 {
 	return step
 }
 
-// newtonStep returns a step that lowers the loss of the first rows, or nil, and the loss before and after.
-func (m *model) newtonStep(ctx context.Context, d *design, rows int) (step []float64, before, after float64) {
-	f := m.numberFit(d, rows)
-	step, before = f.solve(ctx), f.loss(make([]float64, d.n+1))
+// newtonStep returns a step that lowers the loss, or nil, and the loss before and after.
+func (f *numberFit) newtonStep(ctx context.Context) (step []float64, before, after float64) {
+	step, before = f.solve(ctx), f.loss(make([]float64, f.d.n+1))
 	for range maxHalvings {
 		if after = f.loss(step); after < before {
 			return step, before, after
@@ -107,26 +131,33 @@ func (m *model) newtonStep(ctx context.Context, d *design, rows int) (step []flo
 	return nil, before, before
 }
 
-// missesNumbers reports whether other weights of the numbers fit better, beyond chance and enough to matter.
-func (m *model) missesNumbers(ctx context.Context, d *design) bool {
+// missedNumbers returns the blocks for which other weights fit better, beyond chance and enough to matter.
+func (m *model) missedNumbers(ctx context.Context, d *design) []block {
 	const enoughRows, leastShare = 100_000, 0.003
-	if d.n < 2 || m.cfg.l1 > 0 {
-		return false
+	if d.n < 2 && m.offers == nil || m.cfg.l1 > 0 {
+		return nil
 	}
-	_, before, after := m.newtonStep(ctx, d, min(d.rows, enoughRows))
-	return before-after > float64(d.n)+chanceLoss+leastShare*before
+	all := m.blocks(d)
+	if m.cfg.l2 > 0 { // numberFit has no penalty for the weight of an offer
+		all = all[:1]
+	}
+	chance := float64(d.n) + chanceLoss + math.Log(float64(len(all)))
+	return slices.DeleteFunc(all, func(b block) bool {
+		_, before, after := m.numberFit(d, b, enoughRows).newtonStep(ctx)
+		return !(before-after > chance+leastShare*before)
+	})
 }
 
-// correctNumbers takes Newton's step. The model must have no L1 penalty.
-func (m *model) correctNumbers(ctx context.Context, d *design, rows int) {
-	step, _, _ := m.newtonStep(ctx, d, rows)
+// correctNumbers takes Newton's step for a block. The model must have no L1 penalty.
+func (m *model) correctNumbers(ctx context.Context, d *design, b block, rows int) {
+	step, _, _ := m.numberFit(d, b, rows).newtonStep(ctx)
 	if step == nil {
 		return
 	}
 	for j, by := range step[:d.n] {
-		m.move(j, by, m.cfg.l2)
+		m.move(b.weights+j, by, m.cfg.l2)
 	}
-	m.move(len(m.w)-1, step[d.n], 0)
+	m.move(b.bias, step[d.n], 0)
 }
 
 func dot(a, b []float64) (sum float64) {

@@ -117,6 +117,6 @@ func fitting(t testing.TB, src learn.Source, cfg config) *training {
 	if err := run.read(t.Context(), &learn.Spec{}, src); err != nil {
 		t.Fatal(err)
 	}
-	run.m = newModel(&run.cfg, run.d, run.base)
+	run.m = newModel(&run.cfg, run.d, run.base, nil)
 	return run
 }

@@ -96,7 +96,7 @@ func (b *builder) readCrosses(o encode.Object) {
 			b.crosses[bucket] = weights[key]
 		} else if key == string(encode.ProductHash) {
 			b.hash = encode.ProductHash
-		} else {
+		} else if _, product := weights[string(encode.ProductHash)]; !product || !b.addSlope(key, weights[key]) {
 			o.Fail("weights."+key, "is no bucket, want 0 to %d", encode.CrossBuckets-1)
 		}
 	}
@@ -153,7 +153,11 @@ func (t *table) crossesJSON() *crossesJSON {
 		}
 	}
 	for i := range t.fields {
-		if f := &t.fields[i]; f.deviation != 0 {
+		f := &t.fields[i]
+		for offer, w := range f.slopes {
+			c.Weights[f.name+slopeInfix+offer] = w
+		}
+		if f.deviation != 0 {
 			c.Deviations[f.name] = f.deviation
 		}
 	}
@@ -172,7 +176,7 @@ func (t *table) crossedSets() (names []string) {
 
 // The binary state:
 //
-//	byte     version, 2; 3 with crossed sets, which need command.LevelSets; 4 with encode.ProductHash
+//	byte     version, 2; 3 with crossed sets, which need command.LevelSets; 4 with encode.ProductHash; 5 with slopes too
 //	float    bias
 //	uvarint  number of fields, each, ascending by name:
 //	  string   name
@@ -191,15 +195,20 @@ func (t *table) crossedSets() (names []string) {
 //	    float    weight
 //	from version 3, for each field:
 //	  bool     whether it is a crossed set
+//	from version 5, for each field with a number's weight:
+//	  its slopes by offer, in the form of categories
 const (
-	stateVersion = 2
-	setsVersion  = 3
-	hashVersion  = 4
+	stateVersion  = 2
+	setsVersion   = 3
+	hashVersion   = 4
+	slopesVersion = 5
 )
 
 func (t *table) append(b []byte) []byte {
 	version := byte(stateVersion)
-	if t.hash == encode.ProductHash {
+	if len(t.slopes) > 0 {
+		version = slopesVersion
+	} else if t.hash == encode.ProductHash {
 		version = hashVersion
 	} else if t.crossedSets() != nil {
 		version = setsVersion
@@ -218,17 +227,26 @@ func (t *table) append(b []byte) []byte {
 			}
 			b = append(b, f.bounds.Missing())
 		}
-		b = wire.AppendUvarint(b, uint64(len(f.categories)))
-		for _, value := range slices.Sorted(maps.Keys(f.categories)) {
-			b = wire.AppendString(b, value)
-			b = wire.AppendFloat(b, f.categories[value])
-		}
+		b = appendWeights(b, f.categories)
 	}
 	b = t.appendCrosses(b)
 	if version >= setsVersion {
 		for i := range t.fields {
 			b = wire.AppendBool(b, t.fields[i].crossedSet)
 		}
+	}
+	for i := range t.fields {
+		if f := &t.fields[i]; f.numeric && version >= slopesVersion {
+			b = appendWeights(b, f.slopes)
+		}
+	}
+	return b
+}
+
+func appendWeights(b []byte, weights map[string]float64) []byte {
+	b = wire.AppendUvarint(b, uint64(len(weights)))
+	for _, value := range slices.Sorted(maps.Keys(weights)) {
+		b = wire.AppendFloat(wire.AppendString(b, value), weights[value])
 	}
 	return b
 }
@@ -261,8 +279,8 @@ func (t *table) appendCrosses(b []byte) []byte {
 func decodeState(s string) (*table, error) {
 	r := wire.NewReader(s)
 	version := r.Byte()
-	if version < stateVersion || version > hashVersion {
-		r.Fail("got version %d, want %d to %d", version, stateVersion, hashVersion)
+	if version < stateVersion || version > slopesVersion {
+		r.Fail("got version %d, want %d to %d", version, stateVersion, slopesVersion)
 	}
 	t := &table{bias: r.Float()}
 	n := r.Count(3) // a field takes at least a length, a flag and a count
@@ -276,7 +294,7 @@ func decodeState(s string) (*table, error) {
 	if r.Bool() {
 		t.decodeCrosses(&r)
 	}
-	if version == hashVersion {
+	if version >= hashVersion {
 		t.hash = encode.ProductHash
 	}
 	if version >= setsVersion {
@@ -286,6 +304,9 @@ func decodeState(s string) (*table, error) {
 		if t.crosses == nil || version == setsVersion && t.crossedSets() == nil {
 			r.Fail("got version %d without crossed sets", version)
 		}
+	}
+	if version >= slopesVersion {
+		t.decodeSlopes(&r)
 	}
 	if err := r.Close(); err != nil {
 		return nil, fmt.Errorf("logistic state: %w", err)
@@ -304,9 +325,14 @@ func decodeField(r *wire.Reader) field {
 		f.weight, f.mean, f.deviation = r.Float(), r.Float(), r.Float()
 		f.bounds = encode.ReadBounds(r)
 	}
+	f.categories = decodeWeights(r)
+	return f
+}
+
+func decodeWeights(r *wire.Reader) (weights map[string]float64) {
 	n := r.Count(9) // a category takes at least a length and a float
 	if n > 0 {
-		f.categories = make(map[string]float64, n)
+		weights = make(map[string]float64, n)
 	}
 	last := ""
 	for i := 0; i < n && r.Err() == nil; i++ {
@@ -314,9 +340,9 @@ func decodeField(r *wire.Reader) field {
 		if i > 0 && value <= last {
 			r.Fail("category %q after %q, want ascending values", value, last)
 		}
-		f.categories[value], last = r.Float(), value
+		weights[value], last = r.Float(), value
 	}
-	return f
+	return weights
 }
 
 func (t *table) decodeCrosses(r *wire.Reader) {

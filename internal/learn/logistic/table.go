@@ -17,7 +17,8 @@ type table struct {
 	crosses []float64      // by bucket; nil: there are none
 	crossed encode.Crosses // which fields they are of
 	hash    encode.CrossHash
-	sets    bool // whether it was made with crossed sets
+	sets    bool                     // whether it was made with crossed sets
+	slopes  map[encode.Level][]slope // of the fields, by offer
 }
 
 // field has the weights of one field's number, of its categories, or of both.
@@ -30,9 +31,10 @@ type field struct {
 	bounds     encode.Bounds // of the numbers
 	average    float64       // what the field adds to the log-odds of the average row
 	categories map[string]float64
-	level      encode.Level // of its values in crosses
-	crossed    bool         // with the offer, where it has one value
-	crossedSet bool         // in place of that: each of its values that has a weight
+	slopes     map[string]float64 // of its number, by offer
+	level      encode.Level       // of its values in crosses
+	crossed    bool               // with the offer, where it has one value
+	crossedSet bool               // in place of that: each of its values that has a weight
 }
 
 // Score implements learn.View. Each field has one explanation: what it adds to
@@ -43,6 +45,7 @@ func (t *table) Score(req *learn.Request, res *learn.Result) {
 	res.Clear()
 	z, row, baseline := t.bias, req.Row, t.bias
 	offer := t.offer(row)
+	slopes := t.slopes[offer]
 	for k := range t.fields {
 		f := &t.fields[k]
 		var values decision.Row
@@ -52,6 +55,9 @@ func (t *table) Score(req *learn.Request, res *learn.Result) {
 			c += t.cross(offer, f.levelOf(&values[0]))
 		} else if offer != 0 && f.crossedSet {
 			c = t.addMembers(c, offer, f, values)
+		}
+		for ; len(slopes) > 0 && slopes[0].field == k; slopes = slopes[1:] {
+			c += encode.Finite(slopes[0].weight * f.centred(values))
 		}
 		z += c
 		if req.Explain && (values != nil || c != f.average) {
@@ -124,6 +130,7 @@ func (t *table) Share(row decision.Row, parts []learn.Part) (_ []learn.Part, ok 
 // ScoreShared implements learn.SharingView. It adds in the order of Score.
 func (t *table) ScoreShared(parts []learn.Part, over decision.Row) float64 {
 	z, offer := t.bias, t.offer(over)
+	slopes := t.slopes[offer]
 	parts, members := parts[:len(t.fields)], parts[len(t.fields):]
 	for k := range parts {
 		p, shared := parts[k], offer != 0
@@ -143,6 +150,9 @@ func (t *table) ScoreShared(parts []learn.Part, over decision.Row) float64 {
 		}
 		if offer != 0 && p.Level != 0 {
 			p.Sum += t.cross(offer, encode.Level(p.Level))
+		}
+		for ; len(slopes) > 0 && slopes[0].field == k; slopes = slopes[1:] {
+			p.Sum += encode.Finite(slopes[0].weight * p.Centred)
 		}
 		z += p.Sum
 	}
@@ -240,6 +250,9 @@ func (f *field) part(values decision.Row) learn.Part {
 	if f.crossed && len(values) == 1 {
 		p.Level = uint64(f.levelOf(&values[0]))
 	}
+	if f.slopes != nil {
+		p.Centred = f.centred(values)
+	}
 	return p
 }
 
@@ -327,6 +340,7 @@ func (b *builder) table() *table {
 
 // link computes what follows from the fields' names.
 func (t *table) link() {
+	t.slopes = slopesByOffer(t.fields)
 	for i := range t.fields {
 		f := &t.fields[i]
 		f.level, f.crossed = encode.FieldLevel(f.name), t.crossed.With(f.name) && !f.crossedSet

@@ -148,44 +148,60 @@ func (t *training) rescan(ctx context.Context, p *profile, places layout, src le
 	return filled, err
 }
 
-// fit fits and measures. If that leaves misfits or misses numbers, it fits again with corrections. The held-out rows
+// fit fits and measures without slopes, and then with them. The held-out rows choose.
+func (t *training) fit(ctx context.Context) (metrics learn.Metrics, err error) {
+	t.m, metrics, err = t.fitWith(ctx, nil, t.opts)
+	offers, heldOut := t.d.slopedOffers(&t.cfg.crosses), t.d.rows-t.d.fitting
+	if err != nil || offers == nil || heldOut == 0 || t.opts.NoSlopes || t.opts.OldCrosses {
+		return metrics, err
+	}
+	m, sloped, err := t.fitWith(ctx, offers, &learn.TrainOptions{})
+	if err == nil && (metrics.LogLoss-sloped.LogLoss)*float64(heldOut) > leastGain {
+		t.m, metrics = m, sloped
+	}
+	return metrics, err
+}
+
+// leastGain is by how much slopes must lower the loss of all held-out rows together.
+const leastGain = 1
+
+// fitWith fits with slopes for these offers, if any. If that leaves misfits or misses numbers, it fits again with corrections. The held-out rows
 // can refuse the second fit: a few customers with many rows also make misfits.
-func (t *training) fit(ctx context.Context) (learn.Metrics, error) {
+func (t *training) fitWith(ctx context.Context, offers *column, opts *learn.TrainOptions) (*model, learn.Metrics, error) {
 	p := learn.Passes[*model]{
 		Epochs: t.cfg.epochs, Rows: t.d.rows, Fitting: t.d.fitting, Read: designed, Measured: measured,
-		New:   func(int) *model { return newModel(&t.cfg, t.d, t.base) },
+		New:   func(int) *model { return newModel(&t.cfg, t.d, t.base, offers) },
 		Epoch: func(ctx context.Context, m *model, rows int) error { return m.epoch(ctx, t.d, rows, t.rng) },
 		Score: func(m *model, i int) learn.Scored {
 			return learn.Scored{Score: learn.Sigmoid(m.margin(t.d, i)), Positive: t.d.labels[i] > 0}
 		},
 	}
-	m, metrics, err := p.Fit(ctx, t.opts)
-	t.m = m
+	m, metrics, err := p.Fit(ctx, opts)
 	heldOut := t.d.rows - t.d.fitting
 	if err != nil || heldOut == 0 {
-		return metrics, err
+		return m, metrics, err
 	}
-	crosses, numbers := m.hasMisfits(t.d), m.missesNumbers(ctx, t.d)
-	if !crosses && !numbers {
-		return metrics, ctx.Err()
+	crosses, numbers := m.hasMisfits(t.d), m.missedNumbers(ctx, t.d)
+	if !crosses && len(numbers) == 0 {
+		return m, metrics, ctx.Err()
 	}
 	p.Epoch = func(ctx context.Context, m *model, rows int) error {
 		if err := m.epoch(ctx, t.d, rows, t.rng); err != nil {
 			return err
 		}
-		if numbers {
-			m.correctNumbers(ctx, t.d, rows)
+		for _, b := range numbers {
+			m.correctNumbers(ctx, t.d, b, rows)
 		}
 		if crosses {
 			return m.correct(ctx, t.d, rows)
 		}
 		return ctx.Err()
 	}
-	m, corrected, err := p.Fit(ctx, &learn.TrainOptions{})
+	second, corrected, err := p.Fit(ctx, &learn.TrainOptions{})
 	if err == nil && (corrected.LogLoss-metrics.LogLoss)*float64(heldOut) < chanceLoss {
-		t.m, metrics = m, corrected
+		return second, corrected, nil
 	}
-	return metrics, err
+	return m, metrics, err
 }
 
 func (t *training) lowerRareOffers(ctx context.Context, rare *learn.RareOffers) error {

@@ -323,7 +323,7 @@ func BenchmarkTrain(b *testing.B) {
 				runtime.GC()
 				runtime.ReadMemStats(&after)
 				b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/1e6, "MB-held")
-				m := newModel(&run.cfg, run.d, run.base)
+				m := newModel(&run.cfg, run.d, run.base, nil)
 				b.StartTimer()
 				if err := m.epoch(b.Context(), run.d, run.d.rows, run.rng); err != nil {
 					b.Fatal(err)

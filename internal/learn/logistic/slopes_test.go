@@ -1,0 +1,155 @@
+package logistic
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/learn"
+)
+
+// world has customers with numbers, and a known truth.
+type world struct {
+	name                  string
+	rows, offers, numbers int
+	shape                 func(x []float64) // changes normal numbers; may be nil
+	odds                  func(offer int, x []float64) float64
+	most                  float64 // the error with slopes, as a share of that without
+}
+
+var worlds = []world{
+	{"count", 30_000, 2, 2, func(x []float64) { x[0] = math.Floor(max(1.3*x[0], 0)) }, func(o int, x []float64) float64 { return -1.7 + float64(o)*(1.5*x[0]-2.1) }, 0.5},
+	{"skewed", 20_000, 3, 3, func(x []float64) { x[0] = math.Exp(x[0]) }, func(o int, x []float64) float64 { return -2 + 0.3*float64(o-1)*(x[0]-2) }, 0.6},
+	{"difference", 20_000, 3, 3, func(x []float64) { x[1] = 0.98*x[0] + 0.2*x[1] }, func(o int, x []float64) float64 { return -2 + 4*float64(o-1)*(x[1]-x[0]) }, 0.4},
+	{"many", 8000, 4, 40, nil, func(o int, x []float64) float64 { return -2.2 + 0.5*x[o] - 0.4*x[4+o] }, 1},
+	{"shared", 8000, 10, 10, nil, func(o int, x []float64) float64 { return -2.5 + 0.1*float64(o) + 0.7*x[0] }, 1.1},
+	{"small", 1000, 4, 10, nil, func(o int, x []float64) float64 { return -2.5 + 0.2*float64(o) + 0.7*x[0] }, 1.1},
+	{"middle", 20_000, 2, 3, nil, func(o int, x []float64) float64 { return -2 + float64(o)*(1-min(x[0]*x[0], 2)) }, 1.1},
+}
+
+func (w *world) customer(rng *rand.Rand) []float64 {
+	x := make([]float64, w.numbers)
+	for j := range x {
+		x[j] = rng.NormFloat64()
+	}
+	if w.shape != nil {
+		w.shape(x)
+	}
+	return x
+}
+
+func worldRow(offer int, x []float64) (row decision.Row) {
+	for j, v := range x {
+		row = append(row, decision.Field{Name: string(rune('A' + j)), Kind: decision.Number, Num: v})
+	}
+	return append(row, decision.Field{Name: learn.FieldOfferID, Kind: decision.Text, Text: fmt.Sprint("o", offer)})
+}
+
+type worldSource struct {
+	*world
+	seed uint64
+}
+
+func (w worldSource) Scan(_ context.Context, f func(*learn.Example) error) (err error) {
+	rng := newRand(w.seed)
+	for i := 0; i < w.rows && err == nil; i++ {
+		offer, x := rng.IntN(w.offers), w.customer(rng)
+		row := worldRow(offer, x)
+		err = f(&learn.Example{ID: decision.InteractionID{Index: uint64(i) + 1}, Row: row, OfferID: row[len(x)].Text, Positive: rng.Float64() < learn.Sigmoid(w.odds(offer, x)), Weight: 1})
+	}
+	return err
+}
+
+func (w *world) train(t testing.TB, seed uint64, slopes bool) *table {
+	trained, err := Train(t.Context(), learn.Spec{Type: decision.LogisticRegression}, worldSource{w, seed}, learn.TrainOptions{NoSlopes: !slopes})
+	if err != nil {
+		t.Fatal(err)
+	}
+	view, err := decodeState(string(trained.State))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return view
+}
+
+// judge returns the root mean square error of the scores, and the share of the possible gain over random offers.
+func (w *world) judge(view *table) (rmse, gain float64) {
+	const customers = 2000
+	var possible float64
+	var res learn.Result
+	rng := newRand(999)
+	for range customers {
+		x := w.customer(rng)
+		var top, chosen, best, mean float64
+		for offer := range w.offers {
+			view.Score(&learn.Request{Row: worldRow(offer, x)}, &res)
+			p := learn.Sigmoid(w.odds(offer, x))
+			if res.Score > top {
+				top, chosen = res.Score, p
+			}
+			best, mean, rmse = max(best, p), mean+p/float64(w.offers), rmse+(res.Score-p)*(res.Score-p)
+		}
+		gain, possible = gain+chosen-mean, possible+best-mean
+	}
+	return math.Sqrt(rmse / float64(customers*w.offers)), gain / possible
+}
+
+var slopeRuns = flag.Uint("slope-runs", 3, "simulations of each world")
+
+func TestSlopesAgainstTheTruth(t *testing.T) {
+	runs := float64(*slopeRuns)
+	for _, w := range worlds {
+		var rmse, gain [2]float64
+		sloped := 0
+		for seed := range uint64(runs) {
+			for k := range 2 {
+				view := w.train(t, seed, k == 1)
+				e, g := w.judge(view)
+				rmse[k], gain[k], sloped = rmse[k]+e/runs, gain[k]+g/runs, sloped+min(len(view.slopes), 1)
+			}
+		}
+		t.Logf("%s: error %.4f, gain %.2f without and with slopes; %d of %v have them", w.name, rmse, gain, sloped, runs)
+		if rmse[1] > w.most*rmse[0] {
+			t.Errorf("%s: want at most %v of the error", w.name, w.most)
+		}
+	}
+}
+
+func TestSlopesScoreTheSameEverywhere(t *testing.T) {
+	w := &worlds[2]
+	view := w.train(t, 1, true)
+	raw, _ := view.json()
+	l, err := New(learn.Spec{}, raw)
+	if err != nil || len(view.slopes) == 0 || string(l.AppendState(nil)) != string(view.append(nil)) {
+		t.Fatalf("the state does not come back with slopes: %v, %s", err, raw)
+	}
+	l.(*learner).ResetInput("A")
+	reset, err := decodeState(string(l.AppendState(nil)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var res, other learn.Result
+	rng := newRand(1)
+	for i := range 100 {
+		row := worldRow(i%4, w.customer(rng))[i%3:] // also an unknown offer, and missing numbers
+		view.Score(&learn.Request{Row: row, Explain: true}, &res)
+		z := res.Baseline
+		for _, e := range res.Explanations {
+			z += e.Value
+		}
+		cut := rng.IntN(len(row))
+		parts, _ := view.Share(row[:cut], nil)
+		if shared := view.ScoreShared(parts, row[cut:]); shared != res.Score || math.Abs(learn.Sigmoid(z)-res.Score) > 1e-12 {
+			t.Fatalf("a score of %v is %v in a ranking, and %v by its explanations", res.Score, shared, learn.Sigmoid(z))
+		}
+		req := &learn.Request{Row: row}
+		l.Publish().Score(req, &res)
+		if allocs := testing.AllocsPerRun(2, func() { reset.Score(req, &other) }); allocs > 0 || other.Score != res.Score {
+			t.Fatalf("after a reset: %v, and %v after a restart; %v allocations", res.Score, other.Score, allocs)
+		}
+	}
+}

@@ -182,16 +182,20 @@ func snapshotInstall(ctx context.Context, s *scene) (func(context.Context) error
 		return nil, err
 	}
 	s.logf("%s missed %d entries in %v", m.ID(), farBehind, time.Since(began).Round(time.Millisecond))
+	sent := false
 	for range 2 {
 		if err := m.Start(ctx); err != nil {
 			return nil, err
 		}
-		s.awaitInstall(ctx, m, was.AppliedIndex+2*snapshotEntries)
+		sent = s.awaitInstall(ctx, m, was.AppliedIndex+2*snapshotEntries) || sent
 		time.Sleep(time.Duration(s.rng.IntN(20)) * time.Millisecond)
 		s.logf("kill -9 %s", m.ID())
 		if err := m.Kill(); err != nil {
 			return nil, err
 		}
+	}
+	if !sent {
+		s.findings.addf(0, "%s was sent no snapshot, so the round tested nothing", m.ID())
 	}
 	return nil, s.start(ctx, m)
 }
@@ -228,22 +232,19 @@ func (s *scene) advance(ctx context.Context, index uint64) error {
 const installPatience = 15 * time.Second
 
 // awaitInstall waits until a node has begun to receive a snapshot beyond an
-// index, and says so.
-func (s *scene) awaitInstall(ctx context.Context, m *member, beyond uint64) {
+// index, and reports whether it has.
+func (s *scene) awaitInstall(ctx context.Context, m *member, beyond uint64) bool {
 	for deadline := time.Now().Add(installPatience); time.Now().Before(deadline) && ctx.Err() == nil; {
-		entries, err := os.ReadDir(filepath.Join(m.Data(), "snapshots"))
-		if err != nil {
-			return // it has none yet
-		}
+		entries, _ := os.ReadDir(filepath.Join(m.Data(), "snapshots")) // it may have none yet
 		for _, e := range entries {
 			// <term>-<index>-<ms>, with .tmp while it is written
 			var term, index uint64
 			if n, _ := fmt.Sscanf(e.Name(), "%d-%d-", &term, &index); n == 2 && index > beyond {
 				s.logf("%s receives the snapshot %s", m.ID(), e.Name())
-				return
+				return true
 			}
 		}
 		time.Sleep(time.Millisecond)
 	}
-	s.logf("%s was sent no snapshot", m.ID())
+	return false
 }

@@ -5781,7 +5781,7 @@ components:
         maxEvidenceRows: {type: integer, format: int64, minimum: 1, maximum: 1000000, description: "offers, categories and channels that are counted one by one, each. Default: 10000"}
         smoothingWeight: {type: number, format: double, minimum: 0.001, maximum: 1000000, description: "outcomes that a prior counts for. Default: 10"}
         evidenceHalfLifeDays: {type: [number, "null"], format: double, minimum: 0, maximum: 36500, description: "in which evidence loses half its weight; null or 0: never"}
-        learnSchedule: {type: [string, "null"], description: "minute, hour, day of month, month, day of week, in UTC, such as 0 3 * * *; or @hourly, @daily, @weekly, @monthly, @yearly, @every 90m (a minute at least). Counted from the last training or change of the model. Refused without a learnMode. Default: @daily"}
+        learnSchedule: {type: [string, "null"], maxLength: 1000, description: "minute, hour, day of month, month, day of week, in UTC, such as 0 3 * * *; or @hourly, @daily, @weekly, @monthly, @yearly, @every 90m (a minute at least). Counted from the last training or change of the model. Refused without a learnMode. Default: @daily"}
     FreeObject: {type: object, maxProperties: 100, additionalProperties: true}
     AnyObject: {type: object, description: members by name, additionalProperties: true}
     ModelConfig:

@@ -12,6 +12,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/access"
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/engine/outcomes"
+	"github.com/praetor-engine/praetor/internal/engine/registry"
 )
 
 func manyKeys(n int) string {
@@ -371,6 +372,22 @@ func TestConfigRefusesDaysThatOverflow(t *testing.T) {
 	for _, want := range []string{"MaxHistoryDays", "MaxAuditDays", "Lake.Days"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Validate() = %v, want it to name %s", err, want)
+		}
+	}
+}
+
+func TestALongScheduleIsRefused(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	config := `{"learnMode":"scheduled","learnSchedule":"` + strings.Repeat("*,", 500) + `0 0 1 1 *"}`
+	f := catalogue.ModelFields{Key: new("k"), Name: new("k"), ModelType: new(decision.Bayesian), LearningConfig: json.RawMessage(config)}
+	_, _, created := n.Registry.CreateModel(n.ctx, n.w(), f)
+	_, _, updated := n.Registry.UpdateModel(n.ctx, n.w(), n.model("m", decision.Bayesian).ID, f)
+	_, _, imported := n.Registry.ImportModel(n.ctx, n.w(), registry.Import{Format: registry.FormatPraetor, Model: json.RawMessage(
+		`{"format":"praetor","formatVersion":1,"model":{"key":"i","name":"i","modelType":"bayesian","status":"draft","version":1,"learningConfig":` + config + `}}`)})
+	for i, err := range []error{created, updated, imported} {
+		if err == nil || !strings.Contains(err.Error(), "at most 1000 bytes") {
+			t.Errorf("request %d: got %v, want the bound", i, err)
 		}
 	}
 }

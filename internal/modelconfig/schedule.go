@@ -1,6 +1,7 @@
 package modelconfig
 
 import (
+	"encoding/json"
 	"strings"
 	"time"
 
@@ -52,6 +53,18 @@ func readSchedule(text string) (cron.Schedule, error) {
 		return nil, decision.Invalid(path, "%.100q never comes", text)
 	}
 	return s, nil
+}
+
+// maxSchedule bounds the bytes of a schedule: every change of its model parses it, while the log waits.
+const maxSchedule = 1000
+
+// CheckScheduleLength is for requests alone, as CheckKeys is. Call it before the checks that parse the schedule.
+func CheckScheduleLength(config json.RawMessage) error {
+	var given struct{ LearnSchedule string }
+	if _ = json.Unmarshal(config, &given); len(given.LearnSchedule) > maxSchedule { // SpecOf names other faults
+		return decision.Invalid("learningConfig.learnSchedule", "must have at most %d bytes, got %d", maxSchedule, len(given.LearnSchedule))
+	}
+	return nil
 }
 
 // readLearnMode returns a model's schedule, nil when it has none.

@@ -85,6 +85,9 @@ func (s *Registry) CreateModel(ctx context.Context, w core.Write, f catalogue.Mo
 			return nil, core.Receipt{}, err
 		}
 	}
+	if err := modelconfig.CheckScheduleLength(f.LearningConfig); err != nil {
+		return nil, core.Receipt{}, err
+	}
 	if err := modelconfig.CheckCreate(&f); err != nil {
 		return nil, core.Receipt{}, err
 	}
@@ -216,6 +219,9 @@ func (s *Registry) prepareUpdate(old *catalogue.Model, f *catalogue.ModelFields)
 		return err
 	}
 	if err := s.checkCost(old.ModelType, f.ModelState); err != nil {
+		return err
+	}
+	if err := modelconfig.CheckScheduleLength(f.LearningConfig); err != nil {
 		return err
 	}
 	if err := modelconfig.CheckUpdate(old, f); err != nil {

@@ -335,7 +335,10 @@ func (s *Registry) imported(x *Export, given catalogue.ModelFields) (c command.I
 	}
 	f := &c.Model.Fields
 	f.ModelState = x.ModelState
-	if err = modelconfig.CheckImport(f); err == nil {
+	if err = modelconfig.CheckScheduleLength(f.LearningConfig); err == nil {
+		err = modelconfig.CheckImport(f)
+	}
+	if err == nil {
 		// A newer build may know such a key, and each node would begin to use it at its own upgrade.
 		err = cmp.Or(modelconfig.CheckKeys(m.ModelType, f.Config), modelconfig.CheckLearningKeys(f.LearningConfig))
 	}

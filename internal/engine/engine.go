@@ -127,7 +127,7 @@ func assemble(config *Config, l *localState, on *core.Core, worker *mlclient.Cli
 	e.Training = training.New(on, e.Registry, e.Jobs, worker, e.Lakes, e.Outcomes.OpenSilence)
 	e.Monitoring = monitoring.New(on, e.Registry, e.Training, l.recorder)
 	e.Notifications = notifications.New(on, l.feed, outbound)
-	e.Warehouses = warehouses.New(on, config.Warehouse, dialer)
+	e.Warehouses = warehouses.New(on, config.Warehouse, dialer, config.Cluster.DataDir)
 	e.Optimizations = optimizations.New(on, e.Jobs, e.Warehouses)
 	e.Cells = cells.New(on, l.pending, l.progress, config.Cluster.DataDir, config.MaxDrop)
 	e.tasks = e.periodicTasks()

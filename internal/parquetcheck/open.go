@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
@@ -19,6 +20,14 @@ const maxFooter = 64 << 20
 // Open checks the description at the end of a file and opens it, without its indexes and Bloom
 // filters. Call Pages before a column is read.
 func Open(r io.ReaderAt, size int64, options ...parquet.FileOption) (*parquet.File, error) {
+	return OpenWithin(r, size, math.MaxInt64, options...)
+}
+
+// About what the description of an open file takes in memory: for each of its bytes, each item of a list, and each struct there.
+const perByte, perItem, perStruct = 3, 24, 750
+
+// OpenWithin is Open with a bound for the memory of the description.
+func OpenWithin(r io.ReaderAt, size, memory int64, options ...parquet.FileOption) (*parquet.File, error) {
 	var tail [8]byte
 	const frame = 4 + 4 + 4 // magic bytes at both ends, the description's length
 	if size < frame {
@@ -36,8 +45,12 @@ func Open(r io.ReaderAt, size int64, options ...parquet.FileOption) (*parquet.Fi
 	if _, err := r.ReadAt(footer, end-n); err != nil {
 		return nil, err
 	}
-	if _, err := structSize(footer); err != nil {
-		return nil, err
+	w := walker{rest: footer}
+	if w.value(typeStruct, 0); w.failed {
+		return nil, errClaim
+	}
+	if need := perByte*n + int64(perItem*w.listed+perStruct*w.structs); need > memory {
+		return nil, fmt.Errorf("%w: its metadata would take %d MiB of memory, want at most %d; write fewer columns or larger row groups", ErrLimit, need>>20, memory>>20)
 	}
 	if err := checkSchema(footer); err != nil {
 		return nil, err

@@ -63,6 +63,18 @@ func TestFootersThatClaimTooMuch(t *testing.T) {
 	}
 }
 
+func TestMetadataIsBoundedByMemory(t *testing.T) {
+	var b bytes.Buffer
+	if err := parquet.Write(&b, make([]struct{ A, B int64 }, 1000), parquet.MaxRowsPerRowGroup(1)); err != nil {
+		t.Fatal(err)
+	}
+	for memory, want := range map[int64]error{1 << 20: ErrLimit, 16 << 20: nil} {
+		if _, err := OpenWithin(bytes.NewReader(b.Bytes()), int64(b.Len()), memory); !errors.Is(err, want) {
+			t.Errorf("within %d bytes: got %v, want %v", memory, err, want)
+		}
+	}
+}
+
 // everyEncoding returns a file whose pages are not compressed.
 func everyEncoding(t testing.TB, version int) []byte {
 	type row struct {

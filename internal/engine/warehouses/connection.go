@@ -46,6 +46,8 @@ const testTimeout = 15 * time.Second
 // sources makes sources of connections and counts what they do.
 type sources struct {
 	pageBytes   int64 // see files.Options
+	temp        string
+	tempRoom    func() int64
 	config      Config
 	dialer      *endpoint.Dialer
 	credentials *core.Credentials
@@ -245,7 +247,8 @@ func (x *sources) source(tenant *catalogue.Tenant, n *catalogue.Connection, seal
 		if err != nil {
 			return nil, fmt.Errorf("engine: the stored connection: %w", err)
 		}
-		return files.New(c, tenant.ID, files.Options{Root: x.config.Dir, FormerDeletedAt: tenant.FormerDeletedAt, Limits: x.config.Limits, PageBytes: x.pageBytes}), nil
+		return files.New(c, tenant.ID, files.Options{Root: x.config.Dir, FormerDeletedAt: tenant.FormerDeletedAt, Limits: x.config.Limits, PageBytes: x.pageBytes,
+			Temp: x.temp, TempRoom: x.tempRoom}), nil
 	case ProviderPostgres:
 		c, _, err := postgres.Parse(n.Config, "config")
 		if err != nil {

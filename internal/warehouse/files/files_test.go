@@ -381,3 +381,17 @@ func BenchmarkCSV(b *testing.B) {
 		}
 	}
 }
+
+func TestASortLeavesRoomOnTheDisk(t *testing.T) {
+	const room = 10_000
+	s := newSorter(rewardCodec, 1000, t.TempDir())
+	defer s.close()
+	s.room = func() int64 { return room - s.size }
+	var err error
+	for i := 0; i < room && err == nil; i++ {
+		err = s.add([]byte("visitor"), attribution.Reward{})
+	}
+	if err == nil || s.size > room || s.size < room/2 {
+		t.Errorf("got %v after %d bytes, want an error shortly before %d", err, s.size, room)
+	}
+}

@@ -44,7 +44,7 @@ type column struct {
 }
 
 func newParquet(r io.ReaderAt, size int64, what string, most int64) (table, error) {
-	f, err := parquetcheck.Open(r, size, parquet.ReadBufferSize(64<<10))
+	f, err := parquetcheck.OpenWithin(r, size, max(most, leastPages), parquet.ReadBufferSize(64<<10))
 	if errors.Is(err, parquetcheck.ErrLimit) {
 		return nil, warehouse.Fault(warehouse.ReasonLimit, nil, "%s: %v", what, err)
 	} else if err != nil {

@@ -28,6 +28,7 @@ type sorter[E any] struct {
 	codec  codec[E]
 	most   int // bytes in memory
 	temp   string
+	room   func() int64 // see Options.TempRoom
 	arena  []byte
 	events []entry[E]
 	order  []uint32 // places in events, sorted
@@ -80,6 +81,9 @@ func (s *sorter[E]) arrange() {
 
 // spill writes what is in memory as a run.
 func (s *sorter[E]) spill() (err error) {
+	if s.room != nil && s.room() < int64(s.most) {
+		return warehouse.Fault(warehouse.ReasonLimit, nil, "the node's disk has too little room to sort the file (%d MiB were written); write fewer rows or shorter ids, or enlarge the disk", s.size>>20)
+	}
 	if s.file == nil {
 		if s.file, err = os.CreateTemp(s.temp, "praetor-warehouse-"); err != nil {
 			return err

@@ -88,6 +88,8 @@ type Options struct {
 	Root   string // the directory; a tenant's files are below Root/tenant
 	Temp   string // the directory of temporary files; empty is the system's
 	Limits warehouse.Limits
+	// TempRoom returns how many more bytes may be written to Temp; nil: any.
+	TempRoom func() int64
 	// FormerDeletedAt is when another tenant with the same id was deleted; 0: none was. A file
 	// that was not written since then is that tenant's.
 	FormerDeletedAt decision.Time
@@ -276,6 +278,7 @@ func (s *Source) newTable(ctx context.Context, file *os.File, size int64, f *Fil
 func read[E any](ctx context.Context, s *Source, f *File, kind warehouse.Kind, codec codec[E],
 	bind func(*warehouse.Mapping, string, []string) (warehouse.Rows[E], error)) (*sorted[E], error) {
 	sorter := newSorter(codec, s.options.SortBytes, s.options.Temp)
+	sorter.room = s.options.TempRoom
 	err := s.open(ctx, f, func(t table) error {
 		m := f.Mapping.Implied(kind, t.columns())
 		rows, err := bind(&m, what(f), t.columns())

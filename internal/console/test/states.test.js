@@ -239,6 +239,17 @@ state("a test ends in a family without a champion", async ({ api, says, click })
   await says("today", /Critical\s+cards\s+Its test has ended and it has no champion/);
 });
 
+state("a tie of the best variants is not 'no difference'", async ({ page, api, says }) => {
+  const o = await optimization(api, "numeric", 50), path = `v2/optimizations/${o.id}/results`;
+  await api("POST", `v2/models/${o.model_id}/train`, {});
+  const json = await api("GET", path);
+  Object.assign(json.measured_lift, { lift_percent: 1, se: 10, p_value: 0.9 });
+  json.winner = { variant_number: 2, prob_best: 0.5, warning: true, reason: "chance" };
+  json.variants.forEach((v, i) => Object.assign(v, { expected_reward_lo: i ? 44 : 24, expected_reward_mean: i ? 45 : 25, expected_reward_hi: i ? 46 : 26 }));
+  await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
+  assert.doesNotMatch(await says(`tests/${o.id}`, /The variants differ, but none is surely best/, /led with 44.*the baseline had 24/, /not of the winner alone/), /no difference/i);
+});
+
 state("money is no percentage, and the verdict follows its interval", async ({ page, api, says }) => {
   const o = await optimization(api, "numeric", 50), path = `v2/optimizations/${o.id}/results`;
   await api("POST", `v2/models/${o.model_id}/train`, {});

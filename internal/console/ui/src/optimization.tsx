@@ -5,8 +5,7 @@ import { call, refresh, useGet } from "./api";
 import { Interval, Lines, niceMax, Scale } from "./chart";
 import { ago, amount, day, field, list, num, pct, plural } from "./format";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { apart } from "./stats";
-import { collapsed, describe, doubtfulDays, finding, named, outdated, perVisitor, trainsItself, unknownFactors, visitsOf } from "./verdict";
+import { collapsed, describe, doubtfulDays, finding, named, outdated, perVisitor, trainsItself, unknownFactors, variantsDiffer, visitsOf } from "./verdict";
 
 /** By the reason of a winner's warning: the note at the variants, and why the winner is not shown to be best. */
 const doubts: Record<string, { note: string; why: (results: any) => string } | undefined> = {
@@ -27,7 +26,7 @@ export function Optimization({ id }: { id: string }) {
   // Of equal variants one leads too, and the shares of the factors always add up to all.
   const w = r?.winner, groups: any[] = w?.contexts ?? [], sure = groups.flatMap((c) => Object.entries(sureLevels(r, c)));
   const byGroup = !!w && !w.variant_number && (!w.warning || sure.some(([factor, level]) => sure.some(([f, l]) => f === factor && l !== level)));
-  const differ = !!o.summary && !!r && (verdict.decided || byGroup || sure.length > 0 || apart(r.variants.filter((v: any) => v.expected_reward_mean != null).map(expected)));
+  const differ = !!o.summary && !!r && (verdict.decided || byGroup || sure.length > 0 || variantsDiffer(r));
   const best = differ && w && !w.warning ? r.variants.find((v: any) => v.number === w.variant_number) : undefined;
   const doubted = w?.days_warning ? "some days put the winner in doubt" : w?.visits_warning ? "per visitor another one may be best" : doubts[w?.reason]?.note ?? "";
   const untried = o.model_type === "mab" && !numeric && w && r.variants.find((v: any) => v.prob_best > w.prob_best && v.exposures < r.variants.find((x: any) => x.number === w.variant_number).exposures);
@@ -60,8 +59,6 @@ function sureLevels(results: any, group: any): Record<string, unknown> {
   const least = 1 - 0.005 / (results.winner.contexts.length * levels.length);
   return Object.fromEntries(levels.filter(([factor]) => (group.level_prob_best?.[factor] ?? group.prob_best) > least));
 }
-
-const expected = (v: any) => ({ mean: v.expected_reward_mean, lower: v.expected_reward_lo, upper: v.expected_reward_hi });
 
 function Actions({ of: o, path, results }: { of: any; path: string; results?: any }) {
   const [asked, setAsked] = useState("");

@@ -3,7 +3,7 @@
 import { useGet } from "./api";
 import { amount, day, days, field, list, num, pct, plural, points, signed } from "./format";
 import { withSharedLearning } from "./shared-learning";
-import { liftRange, sure } from "./stats";
+import { apart, liftRange, sure } from "./stats";
 
 export const ends = (e: any): number => (e.startedAt ? Date.parse(e.startedAt) + e.promoteAfterDays * 86400e3 : Infinity);
 
@@ -343,6 +343,10 @@ function unrewarded(o: any, results: any): string {
 /** Whether the winner's rate has collapsed. No training changes that warning. */
 export const collapsed = (results: any): boolean => results?.winner?.days_warning?.reason === "leader_fell";
 
+/** Whether the last training shows that some variants differ. */
+export const variantsDiffer = (results: any): boolean => apart(results.variants.filter((v: any) => v.expected_reward_mean != null)
+  .map((v: any) => ({ mean: v.expected_reward_mean, lower: v.expected_reward_lo, upper: v.expected_reward_hi })));
+
 /** What an optimization has shown: by its results or, without them, by its last training. */
 export function finding(o: any, results?: any): Conclusion {
   const live = o.status === "live", ended = o.status === "archived" ? "Archived" : "Ended", m = results?.measured_lift;
@@ -390,11 +394,22 @@ export function finding(o: any, results?: any): Conclusion {
       return { answer: live ? wins[0].toUpperCase() + wins.slice(1) : `${ended}: ${wins}`, text: `${trained} ${tested ? `${ofAll} ` : ""}${text}`, decided: true };
     }
   }
+  if (!decided && w?.reason === "chance" && !early?.warning && !misread.length && variantsDiffer(results)) {
+    const show = numeric(o) ? amount : pct, range = (number: number) => {
+      const v = results.variants.find((v: any) => v.number === number);
+      return v?.expected_reward_lo == null ? "no figure" : `${show(v.expected_reward_lo)} to ${show(v.expected_reward_hi)}`;
+    };
+    const leads = w.variant_number > 1 ? `At its last training, ${named(results, w.variant_number)} led with ${range(w.variant_number)}; the baseline had ${range(1)}. ` : "";
+    return {
+      answer: `${live ? "The" : `${ended}: the`} variants differ, but none is surely best`, decided: false,
+      text: `${leads}The best ones may be equal, as when a factor has no effect: more visits would then not separate them. ${tested ? `${ofAll} ` : ""}${text}`,
+    };
+  }
   if (live && w?.reason === "provisional" && !misread.length) {
     const leads = w.variant_number ? `${named(results, w.variant_number)} leads` : "each group of visitors has a leader";
     return { answer: `${answer}${harmful && results.variants?.length > 2 ? ", over all variants tried" : ""}; ${leads} so far`, text: `That is provisional: most visits are younger than the conversion window. Later rewards, as after a free trial, could change it. ${harmful ? "Trying worse variants can cost that much. " : ""}${decided ? `${ofAll} ` : ""}${text}`, decided, harmful };
   }
-  return { answer: answer + (misread.length ? ", but the warehouse may be misread" : early?.warning ? ", but many rewards seem to have a wrong time" : late ? ", but late rewards could change that" : harmful && live && w && results.variants?.length > 2 ? ", over all variants tried" : ""), text: decided && w ? `${text} ${harmful ? "Trying worse variants can cost that much: compare the variants. " : ""}${ofAll}` : text, decided, harmful };
+  return { answer: answer + (misread.length ? ", but the warehouse may be misread" : early?.warning ? ", but many rewards seem to have a wrong time" : late ? ", but late rewards could change that" : harmful && live && w && results.variants?.length > 2 ? ", over all variants tried" : ""), text: decided && w ? `${text} ${harmful ? "Trying worse variants can cost that much: compare the variants. " : ""}${ofAll}` : tested && w ? `${text} ${ofAll}` : text, decided, harmful };
 }
 
 /** The interval that the verdict follows, or why there is none. */

@@ -11,6 +11,13 @@ groups:
           summary: "Node {{ $labels.instance }} does not answer"
           runbook: docs/runbook.md#praetornodedown
 
+      - alert: PraetorNodeRestartsOften
+        expr: changes(process_start_time_seconds{job="praetor"}[30m]) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.instance }} restarts again and again"
+          runbook: docs/runbook.md#praetornoderestartsoften
+
       # A pod without an address is no target, so its up is not 0 but missing.
       - alert: PraetorVoterMissing
         expr: |

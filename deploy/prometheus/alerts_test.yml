@@ -431,3 +431,19 @@ tests:
       - expr: count(ALERTS{alertstate="firing", alertname="PraetorDiskFull"})
         eval_time: 7m
         exp_samples: [{labels: '{}', value: 1}]
+
+  - name: a crash loop and a failing erasure, but not one restart or a short failure
+    interval: 1m
+    input_series:
+      - series: 'process_start_time_seconds{job="praetor", instance="n1"}'
+        values: '0+60x20'
+      - series: 'process_start_time_seconds{job="praetor", instance="n2"}'
+        values: '0x10 600x10'
+      - series: 'praetor_decision_log_erasures_failing{job="praetor", instance="n1"}'
+        values: '1x20'
+      - series: 'praetor_decision_log_erasures_failing{job="praetor", instance="n2"}'
+        values: '0x10 1x10'
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing", alertname=~".*RestartsOften|.*ErasureFails"})
+        eval_time: 18m
+        exp_samples: [{labels: '{instance="n1"}', value: 2}]

@@ -321,6 +321,14 @@ func (r *Receiver) Commit() error {
 	return r.st.commit(r.manifest)
 }
 
+// Received returns the snapshot for a look before Commit, or nil if it has not arrived whole.
+func (r *Receiver) Received() *Source {
+	if r.st.err != nil || r.state != atDone {
+		return nil
+	}
+	return newSource(r.st.store.fs, r.st.tmp, r.st.meta)
+}
+
 // Cancel gives the snapshot up and removes what arrived. After Commit it does
 // nothing.
 func (r *Receiver) Cancel() error {

@@ -124,7 +124,7 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 		return nil, err
 	}
 	fail := func(err error) { o.Fail(rememberRefusal(path, err)) }
-	d.Snapshots = &Snapshots{Store: store, high: d.HighWater, applied: d.applied, fail: fail, start: d.Start.Snapshot}
+	d.Snapshots = &Snapshots{Store: store, high: d.HighWater, roster: d.Log.Roster, applied: d.applied, fail: fail, start: d.Start.Snapshot}
 	d.Log.KeepAfter, d.Log.Applied, d.Log.OnFail = d.Snapshots.keepAfter, d.applied, fail
 	return d, nil
 }

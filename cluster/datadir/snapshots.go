@@ -21,6 +21,7 @@ import (
 type Snapshots struct {
 	Store   *snapshot.Store
 	high    *HighWater
+	roster  *logstore.Roster
 	applied func() uint64 // the last index that this node has applied
 	fail    func(error)   // stops the node
 	start   string        // the snapshot to start from; empty: none
@@ -204,6 +205,9 @@ func (s *Sink) Close() error {
 	if s.content == nil {
 		return errors.New("commit a snapshot without content")
 	}
+	if err := s.checkOrigin(); err != nil {
+		return errors.Join(err, s.content.Cancel())
+	}
 	err := s.content.Commit()
 	if err == nil {
 		err = s.store.high.Raise(s.meta.Index)
@@ -216,6 +220,31 @@ func (s *Sink) Close() error {
 	}
 	if s.OnCommit != nil {
 		s.OnCommit()
+	}
+	return nil
+}
+
+// checkOrigin refuses the leader's snapshot if it does not follow from what this node has applied, as after a
+// second restore of one backup. A roster never forgets the data that a member had.
+func (s *Sink) checkOrigin() error {
+	if s.receiver == nil {
+		return nil
+	}
+	src := s.receiver.Received()
+	if src == nil {
+		return nil // Commit says why
+	}
+	state, err := ReadState(src)
+	if err != nil {
+		return nil // the restore says why, and stops the node
+	}
+	applied := s.store.applied()
+	for id, had := range s.store.roster.At(applied) {
+		if had.Status == members.Member && members.Check(state.Roster, id, had.Incarnation) == members.OtherData {
+			err := logstore.RolledBack(fmt.Sprintf("install a state in which node %s always had other data", id), applied)
+			s.store.fail(err)
+			return err
+		}
 	}
 	return nil
 }

@@ -106,6 +106,18 @@ func (r *Roster) Restored(index uint64, entries map[string]members.Node) {
 	}
 }
 
+// At returns the roster as of an entry, nil if it is not known.
+func (r *Roster) At(index uint64) map[string]members.Node {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, v := range slices.Backward(r.versions) {
+		if v.index <= index {
+			return v.entries
+		}
+	}
+	return nil
+}
+
 // Check says whether a node with this incarnation may be a member under id.
 // A removal counts only once it is applied: one that is not committed must not end a
 // node.

@@ -21,7 +21,7 @@ const (
 	maxHeader = 64 << 20 // of a page; it may have the page's least and greatest value
 )
 
-// ErrLimit says that a file may be whole, but takes too much memory.
+// ErrLimit says that a file may be whole, but is beyond what can be read.
 var ErrLimit = errors.New("too large")
 
 var errPageSize = errors.New("a page is not as large as it says")
@@ -113,6 +113,9 @@ func checkPage(column *parquet.Column, codec format.CompressionCodec, h *format.
 	}
 	if w.failed {
 		return 0, errClaim
+	}
+	if w.tooWide {
+		return 0, fmt.Errorf("%w: has 32-bit integers with wider differences; cast it to BIGINT, or write version 1 of Parquet", ErrLimit)
 	}
 	return w.decoded, nil
 }

@@ -75,6 +75,23 @@ func TestMetadataIsBoundedByMemory(t *testing.T) {
 	}
 }
 
+// DuckDB writes them for ids that use all 32 bits.
+func TestDifferencesWiderThanTheirType(t *testing.T) {
+	b := everyEncoding(t, 2)
+	file, err := Open(bytes.NewReader(b), int64(len(b)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"List", "Number"} { // of 32 and 64 bits
+		for _, width := range []byte{32, 33} {
+			w := walker{rest: append([]byte{0x80, 1, 4, 2, 0, 0, width, 99, 99, 99}, make([]byte, 4*width)...)}
+			if w.values(file.Root().Column(name), format.DeltaBinaryPacked, 1<<20); w.failed || w.tooWide != (name == "List" && width == 33) {
+				t.Errorf("%s with %d bits: failed %v, too wide %v", name, width, w.failed, w.tooWide)
+			}
+		}
+	}
+}
+
 // everyEncoding returns a file whose pages are not compressed.
 func everyEncoding(t testing.TB, version int) []byte {
 	type row struct {

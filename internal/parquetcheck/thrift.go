@@ -48,6 +48,7 @@ type walker struct {
 	decoded int64 // bytes that the runs and differences so far expand to
 	failed  bool
 	expands bool // it failed because the values take too much memory
+	tooWide bool // differences have more bits than their type; the library would give wrong numbers
 }
 
 func (w *walker) fail() { w.rest, w.failed = nil, true }

@@ -29,7 +29,7 @@ func (w *walker) values(column *parquet.Column, e format.Encoding, maxPage int64
 			w.fail()
 		}
 	case format.DeltaBinaryPacked, format.DeltaLengthByteArray:
-		w.deltas()
+		w.tooWide = w.deltas() > 32 && column.Type().Kind() == parquet.Int32
 	case format.DeltaByteArray:
 		w.prefixes(maxPage)
 		w.deltas()
@@ -72,8 +72,8 @@ func (w *walker) runs(length uint64, greatest int) int64 {
 	return int64(total)
 }
 
-// deltas checks numbers that are stored as differences, in blocks of several parts.
-func (w *walker) deltas() {
+// deltas checks numbers that are stored as differences, in blocks of several parts. It returns the most bits of one.
+func (w *walker) deltas() (widest byte) {
 	block, parts, n, _ := w.number(), w.number(), w.number(), w.number()
 	if n > maxValues || block > maxValues || parts == 0 || block < parts {
 		w.fail()
@@ -83,11 +83,13 @@ func (w *walker) deltas() {
 		w.number() // the least difference
 		for _, width := range w.take(parts) {
 			if done < n {
+				widest = max(widest, width)
 				w.take(min(block/parts*uint64(width)/8, uint64(len(w.rest))))
 			}
 			done += block / parts
 		}
 	}
+	return widest
 }
 
 // prefixes checks how much the strings repeat of those before them.

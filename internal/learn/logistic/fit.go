@@ -39,6 +39,9 @@ type model struct {
 	crossed int       // index of the first cross
 	sloped  int       // index of the first slope
 	offers  *column   // that have slopes; nil for none
+	seen    int       // rows, in all passes
+	// firstLoss is the loss of the rows in the first pass, each before it was learned. Only with crosses.
+	firstLoss float64
 }
 
 func newModel(cfg *config, d *design, base float64, offers *column) *model {
@@ -172,7 +175,11 @@ func (m *model) gradient(d *design, i int) {
 	if d.labels[i] > 0 {
 		y = 1
 	}
-	err := weight * (learn.Sigmoid(m.margin(d, i)) - y)
+	miss := learn.Sigmoid(m.margin(d, i)) - y
+	if m.seen++; m.seen <= d.rows && d.hasCrosses() {
+		m.firstLoss -= math.Log(max(1-math.Abs(miss), 1e-9))
+	}
+	err := weight * miss
 	m.t += weight
 	x := d.numbers[i*d.n : (i+1)*d.n]
 	g := m.g[:len(x)]

@@ -26,6 +26,8 @@ var worlds = []world{
 	{"skewed", 20_000, 3, 3, func(x []float64) { x[0] = math.Exp(x[0]) }, func(o int, x []float64) float64 { return -2 + 0.3*float64(o-1)*(x[0]-2) }, 0.6},
 	{"difference", 20_000, 3, 3, func(x []float64) { x[1] = 0.98*x[0] + 0.2*x[1] }, func(o int, x []float64) float64 { return -2 + 4*float64(o-1)*(x[1]-x[0]) }, 0.4},
 	{"many", 8000, 4, 40, nil, func(o int, x []float64) float64 { return -2.2 + 0.5*x[o] - 0.4*x[4+o] }, 1},
+	{"rare", 40_000, 5, 5, nil, func(o int, x []float64) float64 { return -5.6 + 0.7*x[o] - 0.4*x[(o+1)%5] }, 0.8},
+	{"rare and shared", 40_000, 5, 5, nil, func(o int, x []float64) float64 { return -5.9 + 0.2*float64(o) + 0.7*x[0] }, 1.3}, // the price of "rare"
 	{"shared", 8000, 10, 10, nil, func(o int, x []float64) float64 { return -2.5 + 0.1*float64(o) + 0.7*x[0] }, 1.1},
 	{"small", 1000, 4, 10, nil, func(o int, x []float64) float64 { return -2.5 + 0.2*float64(o) + 0.7*x[0] }, 1.1},
 	{"middle", 20_000, 2, 3, nil, func(o int, x []float64) float64 { return -2 + float64(o)*(1-min(x[0]*x[0], 2)) }, 1.1},

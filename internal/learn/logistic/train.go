@@ -149,6 +149,7 @@ func (t *training) rescan(ctx context.Context, p *profile, places layout, src le
 }
 
 // fit fits and measures without slopes, and then with them. The held-out rows choose.
+// If they show no clear difference, as with few successes, the first pass over all rows does.
 func (t *training) fit(ctx context.Context) (metrics learn.Metrics, err error) {
 	t.m, metrics, err = t.fitWith(ctx, nil, t.opts)
 	offers, heldOut := t.d.slopedOffers(&t.cfg.crosses), t.d.rows-t.d.fitting
@@ -156,7 +157,8 @@ func (t *training) fit(ctx context.Context) (metrics learn.Metrics, err error) {
 		return metrics, err
 	}
 	m, sloped, err := t.fitWith(ctx, offers, &learn.TrainOptions{})
-	if err == nil && (metrics.LogLoss-sloped.LogLoss)*float64(heldOut) > leastGain {
+	gain := (metrics.LogLoss - sloped.LogLoss) * float64(heldOut)
+	if err == nil && (gain > leastGain || gain > -chanceLoss && t.m.firstLoss-m.firstLoss > chanceLoss) {
 		t.m, metrics = m, sloped
 	}
 	return metrics, err

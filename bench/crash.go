@@ -394,14 +394,28 @@ func (c *crash) resend(ctx context.Context) error {
 // compareWithReplay compares what the node restores with what its whole log
 // says.
 func (c *crash) compareWithReplay(ctx context.Context) error {
-	restored, err := digestOf(ctx, c.data)
-	if err != nil {
-		return err
+	// A node may write an entry by itself after its digest, and the replay has that too.
+	const tries = 10
+	for range tries {
+		restored, err := digestOf(ctx, c.data)
+		if err != nil {
+			return err
+		}
+		replayed, err := engine.Replay(ctx, c.data, zerolog.Nop())
+		if err != nil {
+			return err
+		}
+		if restored.Index == replayed.Index {
+			c.compareDigests(&restored, &replayed)
+			return nil
+		}
+		c.o.logf("  the digest is of index %d, the replay of %d: once more", restored.Index, replayed.Index)
 	}
-	replayed, err := engine.Replay(ctx, c.data, zerolog.Nop())
-	if err != nil {
-		return err
-	}
+	return fmt.Errorf("bench: the replay did not end at the index of the digest in %d tries", tries)
+}
+
+// compareDigests compares two digests of one index.
+func (c *crash) compareDigests(restored, replayed *engine.Digest) {
 	if !maps.Equal(restored.Models, replayed.Models) {
 		c.faultf("digests of the models: restored %v, want those of the replay, %v", restored.Models, replayed.Models)
 	}
@@ -411,12 +425,14 @@ func (c *crash) compareWithReplay(ctx context.Context) error {
 	if !maps.Equal(restored.Summaries, replayed.Summaries) {
 		c.faultf("summaries of customers: restored %v, want those of the replay, %v", restored.Summaries, replayed.Summaries)
 	}
+	if !maps.Equal(restored.Parts, replayed.Parts) {
+		c.faultf("parts of the state: restored %v, want those of the replay, %v", restored.Parts, replayed.Parts)
+	}
 	if len(restored.Models) != len(learners()) {
 		c.faultf("got digests of %d models, want %d", len(restored.Models), len(learners()))
 	}
-	c.notef("killed once more, restored at index %d; digests of %d models and of what customers did, and the count of interactions compared with a replay from the first entry",
-		restored.Index, len(restored.Models))
-	return nil
+	c.notef("killed once more, restored at index %d; digests of %d models, of %d parts of the state and of what customers did, and the count of interactions compared with a replay from the first entry",
+		restored.Index, len(restored.Models), len(restored.Parts))
 }
 
 // digestOf opens a stopped node and takes its digest.

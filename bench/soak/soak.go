@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -52,6 +54,7 @@ type soak struct {
 	profiler      string // address at the first node, which is never harmed
 	acked, doubts atomic.Int64
 	refused       sync.Map // by what was said
+	trainings     []error  // how each ended
 }
 
 // Run keeps three nodes, which a command serves with their data below dir, under a light load and
@@ -160,6 +163,7 @@ func (s *soak) run(ctx context.Context, r *results.Report, progress io.Writer) e
 	load.Wait()
 	r.Figures = append(r.Figures, figure("faults", "", float64(len(seen))), figure("outcomes acknowledged", "outcomes", float64(s.acked.Load())))
 	reportGrowth(r, seen)
+	reportTrainings(r, s.trainings)
 	s.refused.Range(func(what, _ any) bool {
 		r.Notes = append(r.Notes, what.(string))
 		return true
@@ -205,15 +209,44 @@ func (s *soak) harm(ctx context.Context, n int) error {
 		return err
 	}
 	defer c.Close()
-	if _, err := c.Models.Train(ctx, model); err != nil {
-		s.refused.Store("training: "+err.Error(), true)
-	}
+	_, err = c.Models.Train(ctx, model)
+	s.trainings = append(s.trainings, err)
 	select {
 	case <-over:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+}
+
+// reportTrainings adds a fault for each training that failed without an excuse, and one if none succeeded.
+func reportTrainings(r *results.Report, ends []error) {
+	for _, err := range ends {
+		switch {
+		case err == nil:
+		case excused(err):
+			r.Notes = append(r.Notes, "training: "+err.Error())
+		default:
+			r.Faults = append(r.Faults, "training: "+err.Error())
+		}
+	}
+	if !slices.Contains(ends, nil) {
+		r.Faults = append(r.Faults, fmt.Sprintf("none of %d trainings succeeded", len(ends)))
+	}
+}
+
+// excused reports whether an election or a busy machine can explain the error of a training.
+func excused(err error) bool {
+	answer, ok := errors.AsType[*client.Error](err)
+	if !ok { // no answer came
+		return true
+	}
+	switch answer.Status {
+	case http.StatusConflict, // an earlier one goes on
+		http.StatusTooManyRequests, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return true
+	}
+	return answer.Reason == "insufficient_data"
 }
 
 func sleep(ctx context.Context, d time.Duration) bool {

@@ -43,5 +43,9 @@ func (l *late) Do(request []byte) (status int, body []byte, err error) {
 	outcome := [...]string{"dismiss", "accept"}[id[len(id)-1]&1]
 	id = []byte(l.waiting[0])
 	l.waiting = slices.Delete(l.waiting, 0, 1)
-	return l.Conn.Do(PrepareRequest("/api/v1/respond", l.key, fmt.Appendf(nil, `{"decisionId":"%s","outcome":"%s"}`, id, outcome)))
+	status, body, err = l.Conn.Do(PrepareRequest("/api/v1/respond", l.key, fmt.Appendf(nil, `{"decisionId":"%s","outcome":"%s"}`, id, outcome)))
+	if err == nil && status/100 == 2 && !bytes.Contains(body, []byte(`"joined":true`)) {
+		err = fmt.Errorf("bench: the outcome did not find its decision %s: %.300s", id, body)
+	}
+	return status, body, err
 }

@@ -71,6 +71,7 @@ func WriteReport(path string, rounds []Round) error {
 // sum is what the rounds of one fault gave together.
 type sum struct {
 	rounds, broken, skipped   int
+	finished                  int // rounds that came to the end of their checks
 	acked, doubtful, landed   int64
 	refused, lost, duplicated int64
 	scores, lostScores, ops   int64
@@ -87,6 +88,9 @@ func (s *sum) add(r *Round) {
 		return
 	}
 	s.rounds++
+	if r.Error == "" {
+		s.finished++
+	}
 	if !r.OK() {
 		s.broken++
 	}
@@ -155,14 +159,14 @@ func writePromises(out *bytes.Buffer, all *sum, byFault map[string]*sum) {
 	}
 }
 
-// roundsOf counts the rounds that check a promise.
+// roundsOf counts the finished rounds that check a promise.
 func roundsOf(p *Promise, all *sum, byFault map[string]*sum) (n int) {
 	if len(p.Faults) == 0 {
-		return all.rounds
+		return all.finished
 	}
 	for _, name := range p.Faults {
 		if s := byFault[name]; s != nil {
-			n += s.rounds
+			n += s.finished
 		}
 	}
 	return n

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
@@ -43,5 +44,15 @@ func TestReportReplacesWhatIsBetweenTheMarkers(t *testing.T) {
 	}
 	if err := WriteReport(path, rounds); err == nil {
 		t.Error("WriteReport() into a page without markers succeeded")
+	}
+}
+
+func TestPromisesCountOnlyFinishedRounds(t *testing.T) {
+	var out bytes.Buffer
+	writeRounds(&out, []Round{{Fault: "bit-flip"}, {Fault: "bit-flip", Error: "inject: no file"}})
+	for _, p := range Promises {
+		if want := p.Round + " | 1 |"; p.Round != "" && !strings.Contains(out.String(), want) {
+			t.Errorf("promise %d: the table lacks %q", p.Number, want)
+		}
 	}
 }

@@ -32,6 +32,16 @@ type part struct {
 	share, atMost float64 // atMost 0: no bound
 }
 
+// due returns how many requests a second are due.
+func (p part) due(kinds map[string]measured) float64 {
+	k := kinds[p.name]
+	rate := p.share * results.Summarize(k.rates).Median
+	if p.atMost > 0 {
+		rate = min(rate, p.atMost)
+	}
+	return rate / float64(k.kind.each)
+}
+
 // longestOther bounds the open loops that have no targets.
 const longestOther = 30 * time.Second
 
@@ -70,7 +80,7 @@ func (o *Options) openLoops(ctx context.Context, s *site, kinds []measured, plan
 		}
 		panel := chart.Panel{Title: m.name, Unit: "latency, ms", XName: "nines of the quantile (2: 99 %)", XMax: 4, XStep: 1}
 		for i, run := range runs {
-			rate := float64(run.Requests) / run.Elapsed.Seconds()
+			rate := m.parts[i].due(byName)
 			r.Open = append(r.Open, results.Open{Variant: m.name + ": " + m.parts[i].name, Rate: rate, Latency: results.LatencyOf(run.Latency)})
 			panel.Lines = append(panel.Lines, quantiles(m.parts[i].name, i, run.Latency))
 		}
@@ -114,13 +124,9 @@ func (m *mix) run(ctx context.Context, s *site, kinds map[string]measured, d tim
 	}
 	for i, p := range m.parts {
 		k := kinds[p.name]
-		rate := p.share * results.Summarize(k.rates).Median
-		if p.atMost > 0 {
-			rate = min(rate, p.atMost)
-		}
 		parts.Go(func() {
 			var err error
-			if runs[i], err = k.load.Open(ctx, rate/float64(k.kind.each), d); errors.Is(err, generator.ErrBehind) {
+			if runs[i], err = k.load.Open(ctx, p.due(kinds), d); errors.Is(err, generator.ErrBehind) {
 				notes[i] = fmt.Sprintf("%s: %s: %v, ended after %.0f s", m.name, p.name, err, runs[i].Elapsed.Seconds())
 			} else if err != nil {
 				errs[i] = fmt.Errorf("%s: %w", p.name, err)

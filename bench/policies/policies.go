@@ -113,7 +113,7 @@ func (c *Config) playRemote(ctx context.Context, progress io.Writer) (*remoteOut
 	if err != nil {
 		return nil, err
 	}
-	through, err := playRemote(ctx, w)
+	through, err := playRemote(ctx, w, c.ModelConf)
 	return &remoteOutcome{w.Rounds, w.Delay, through.Way, Play(w, p).Way}, err
 }
 

@@ -2,6 +2,7 @@ package policies
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -27,7 +28,7 @@ type remote struct {
 
 // playRemote starts a cluster of three nodes, each a child of this program, plays
 // and stops it.
-func playRemote(ctx context.Context, w *World) (result Result, err error) {
+func playRemote(ctx context.Context, w *World, config string) (result Result, err error) {
 	self, err := os.Executable()
 	if err != nil {
 		return Result{}, err
@@ -42,7 +43,7 @@ func playRemote(ctx context.Context, w *World) (result Result, err error) {
 		return Result{}, err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	p, err := newRemote(ctx, c, w)
+	p, err := newRemote(ctx, c, w, config)
 	if err != nil {
 		return Result{}, err
 	}
@@ -50,7 +51,7 @@ func playRemote(ctx context.Context, w *World) (result Result, err error) {
 	return result, p.err
 }
 
-func newRemote(ctx context.Context, c *nodes.Cluster, w *World) (*remote, error) {
+func newRemote(ctx context.Context, c *nodes.Cluster, w *World, config string) (*remote, error) {
 	starting, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	if err := c.Start(ctx); err != nil { // its end stops the nodes
@@ -68,8 +69,11 @@ func newRemote(ctx context.Context, c *nodes.Cluster, w *World) (*remote, error)
 		return nil, err
 	}
 	var model struct{ ID string }
-	err = p.call(leader, "/api/v1/algorithm-models", map[string]any{"key": "arena", "name": "Arena", "modelType": decision.ContextualBandit}, &model)
-	if err != nil {
+	body := map[string]any{"key": "arena", "name": "Arena", "modelType": decision.ContextualBandit}
+	if config != "" {
+		body["config"] = json.RawMessage(config)
+	}
+	if err := p.call(leader, "/api/v1/algorithm-models", body, &model); err != nil {
 		return nil, err
 	}
 	path := "/api/v1/algorithm-models/" + model.ID

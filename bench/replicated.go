@@ -43,6 +43,8 @@ func (o *Options) Replicated(ctx context.Context) (_ *results.Report, err error)
 	if r.Machine, err = results.Describe(dir); err != nil {
 		return nil, err
 	}
+	var all started
+	defer func() { err = errors.Join(err, all.stop()) }()
 	var bulk, single []*variant
 	var one *trio
 	for _, size := range []int{3, 1} {
@@ -57,7 +59,7 @@ func (o *Options) Replicated(ctx context.Context) (_ *results.Report, err error)
 		if err != nil {
 			return nil, err
 		}
-		defer func() { err = errors.Join(err, t.Close()) }()
+		all = append(all, t.Close)
 		one = t
 		leader, err := t.AwaitLeader(ctx)
 		if err != nil {

@@ -48,12 +48,16 @@ for i in 1 2 3; do
   keepers+=($!)
 done
 
-for _ in $(seq 300); do
+for _ in $(seq 1200); do
   up=0
   for i in 1 2 3; do curl -fsS -o /dev/null "http://127.0.0.1:808$i/readyz?for=writes" 2>/dev/null && up=$((up + 1)); done
   [ "$up" = 3 ] && break
   sleep 0.1
 done
+if [ "$up" != 3 ]; then
+  echo "Only $up of three nodes take writes after more than two minutes; see their lines above." >&2
+  exit 1
+fi
 cat <<EOF
 
   Three nodes are up: http://127.0.0.1:8081, :8082, :8083. Every node scores and takes writes.

@@ -190,6 +190,7 @@ func (s *Server) evaluateFamily(rq *request, family string) error {
 		best := &a.Ranked[0]
 		offer, propensity = req.Offers[best.Index].ID, best.Propensity
 	} else {
+		req.MustChoose = true
 		err := rq.inTurnIfLarge(func(rq *request) error {
 			if err := s.engine.Score(rq.ctx, req, a); err != nil {
 				return err

@@ -368,3 +368,18 @@ func TestAFlagThatIsReadTwiceIsOneDecision(t *testing.T) {
 	read(400, `"idempotencyKey":7`)
 	read(400, `"dryRun":"yes"`)
 }
+
+func TestARefusedFlagIsNoScore(t *testing.T) {
+	a := startAPI(t)
+	for family, body := range map[string]string{"Bandit": banditBody, "Card": scorecardBody} {
+		id := a.create(fmt.Sprintf(body, family))
+		a.stand(id, "challenger")
+		a.stand(id, "champion")
+		a.flag(400, a.service, family, `{"targetingKey":"c"}`)
+		a.engine.Monitoring.Scores.Replicate(t.Context(), decision.TimeOf(time.Now()))
+		var m struct{ Total struct{ Served int } }
+		if a.must(200, get, "/api/v1/algorithm-models/"+id+"/monitoring", a.viewer, "").into(t, &m); m.Total.Served != 0 {
+			t.Errorf("%s: got %d served scores, want none", family, m.Total.Served)
+		}
+	}
+}

@@ -108,6 +108,11 @@ func (a *Answer) scoreArms(bandit learn.ArmView) {
 	a.Result.Score = a.Arms[a.Chosen].Score
 }
 
+func (m *Model) hasArms() bool {
+	bandit, ok := m.View.(learn.ArmView)
+	return ok && len(bandit.Arms()) > 0
+}
+
 // armBytes returns about how much memory a score takes for the arms of a bandit. All are computed
 // for an explanation, and to choose one.
 func (m *Model) armBytes(req *Request) int {

@@ -73,6 +73,10 @@ func (s *Service) Score(ctx context.Context, req *Request, a *Answer) error {
 	if err := s.find(req, a); err != nil {
 		return err
 	}
+	if req.MustChoose && !a.target.hasArms() {
+		a.Chosen = -1
+		return nil
+	}
 	if req.MaxExplained > 0 && a.target.large(req, req.MaxExplained) {
 		return ErrAnswerTooLarge
 	}

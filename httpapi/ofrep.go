@@ -98,9 +98,8 @@ func (s *Server) evaluateOptimization(rq *request, id string) error {
 	}
 	f := s.serveFlag(rq, id)
 	if f.err == nil && !f.disabled {
-		var receipt core.Receipt
-		if receipt, f.err = f.expose(rq); f.err == nil {
-			rq.wrote(receipt)
+		if f.receipt, f.err = f.expose(rq); f.err == nil {
+			rq.wrote(f.receipt)
 		}
 	}
 	if f.err != nil {
@@ -115,6 +114,7 @@ type flag struct {
 	optimizer optimizations.Optimizer
 	cell      uint64
 	served    posterior.Served
+	receipt   core.Receipt // of its exposure
 	disabled  bool
 	err       error
 }
@@ -299,7 +299,7 @@ func (rq *request) exposeFlags(flags []flag) bool {
 	for i := range flags {
 		if f := &flags[i]; f.err == nil && !f.disabled && first[f.optimizer.ID] == nil {
 			first[f.optimizer.ID] = f
-			working.Go(func() { _, f.err = f.expose(rq) })
+			working.Go(func() { f.receipt, f.err = f.expose(rq) })
 		}
 	}
 	working.Wait()
@@ -308,12 +308,16 @@ func (rq *request) exposeFlags(flags []flag) bool {
 			*f = *first[f.optimizer.ID]
 		}
 	}
+	all, last := true, core.Receipt{}
 	for _, f := range first {
 		if f.err != nil {
-			return false
+			all = false
+		} else if f.receipt.Index > last.Index {
+			last = f.receipt
 		}
 	}
-	return true
+	rq.wrote(last)
+	return all
 }
 
 // freshETag reports whether a client's ETag is of this version and still holds.

@@ -383,3 +383,14 @@ func TestARefusedFlagIsNoScore(t *testing.T) {
 		}
 	}
 }
+
+func TestBulkFlagsHaveTheirIndex(t *testing.T) {
+	a := startAPI(t)
+	a.optimization(fmt.Sprintf(pageBody, "mab", 0))
+	for _, dry := range []bool{false, true} {
+		r := a.must(200, post, prefixOFREP, a.service, fmt.Sprintf(`{"context":{"targetingKey":"v","dryRun":%t}}`, dry))
+		if got := r.header.Get("X-Applied-Index"); (got == "") != dry {
+			t.Errorf("dry run %t: got the index %q", dry, got)
+		}
+	}
+}

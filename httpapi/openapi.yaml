@@ -4292,6 +4292,7 @@ paths:
           description: the value of each flag, or why it has none
           headers:
             ETag: {description: "for If-None-Match; absent if an exposure could not be recorded", schema: {type: string}}
+            X-Applied-Index: {$ref: "#/components/headers/AppliedIndex"}
             X-Request-Id: {$ref: "#/components/headers/RequestIdHeader"}
             X-Stale: {$ref: "#/components/headers/Stale"}
           content:

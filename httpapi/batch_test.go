@@ -3,6 +3,7 @@ package httpapi
 import (
 	"encoding/json"
 	"fmt"
+	"net"
 	"strings"
 	"testing"
 
@@ -170,4 +171,20 @@ func TestABatchDoesNotIgnoreADryRun(t *testing.T) {
 	path := "/api/v1/algorithm-models/" + a.create(`{"key":"m","name":"m","modelType":"online_learner"}`) + "/score-batch?dryRun="
 	a.must(200, post, path+"false", a.editor, `{"rows":[{"attributes":{}}]}`)
 	a.must(400, post, path+"true", a.editor, `{"rows":[{"attributes":{}}]}`)
+}
+
+func TestNDJSONErrorReachesAClientThatStillSends(t *testing.T) {
+	a := startAPI(t)
+	a.recheck = 0
+	model := "/api/v1/algorithm-models/" + a.create(fmt.Sprintf(scorecardBody, "card"))
+	lines := strings.Repeat("{\"attributes\":{}}\n", 1<<16) // more than the sockets hold
+	c := a.dial()
+	_ = c.Conn.(*net.TCPConn).SetWriteBuffer(64 << 10)
+	fmt.Fprintf(c, "POST %s/score-batch HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nTransfer-Encoding: chunked\r\n\r\n", model, a.viewer, mediaNDJSON)
+	c.wantLine("HTTP/1.1 200")
+	a.must(204, remove, model, a.admin, "")
+	if _, err := fmt.Fprintf(c, "%x\r\n%s\r\n", len(lines), lines); err != nil {
+		t.Fatal(err)
+	}
+	c.wantLine(`{"index":0,"error":{"code":"NOT_FOUND"`)
 }

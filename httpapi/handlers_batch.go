@@ -354,9 +354,11 @@ func (b *batchStream) Close() error {
 	rq := b.rq
 	b.rq = nil
 	rq.server.batches.release(b.owner)
-	if !rq.stream.done {
-		_ = rq.conn.Close()
-	}
+	conn, done := rq.conn, rq.stream.done
 	rq.release()
+	if !done {
+		lingerOnClose(conn)
+		_ = conn.Close()
+	}
 	return nil
 }

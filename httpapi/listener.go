@@ -170,7 +170,11 @@ func (c *limitConn) linger() {
 // is unread.
 func giveUpBody(ctx *fasthttp.RequestCtx) {
 	ctx.SetConnectionClose()
-	c := ctx.Conn()
+	lingerOnClose(ctx.Conn())
+}
+
+// lingerOnClose notes that the client may still be sending: see linger.
+func lingerOnClose(c net.Conn) {
 	if t, ok := c.(*tls.Conn); ok {
 		c = t.NetConn()
 	}

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -93,12 +94,12 @@ func (rq *request) importBody() (in registry.Import, err error) {
 	exported := false
 	all := rq.sharedModelFields(&in.Fields)
 	delete(all, "metrics")
+	var exportOnly []string // formatVersion may come after them
 	ofExport := func() {
-		if exported {
-			rq.raw(0, 0)
-		} else {
-			rq.unknown()
+		if !slices.Contains(exportOnly, rq.key) {
+			exportOnly = append(exportOnly, rq.key)
 		}
+		rq.raw(0, 0)
 	}
 	all["formatVersion"] = func() { exported = true; rq.raw(0, 0) }
 	all["versions"], all["modelState"] = ofExport, ofExport
@@ -108,6 +109,11 @@ func (rq *request) importBody() (in registry.Import, err error) {
 	err = rq.form(all, "format", "model")
 	if exported {
 		in.Model = rq.body
+	} else if rq.strict {
+		for _, field := range exportOnly {
+			rq.invalid(field, "is not a known field")
+			err = rq.decoder.err()
+		}
 	}
 	return in, err
 }

@@ -38,7 +38,11 @@ func TestExportAndImportOverHTTP(t *testing.T) {
 	if there.Key != "renamed" || there.Name != "S" {
 		t.Errorf("imported with another key: %+v", there)
 	}
-	a.must(400, post, models+"/import?strict=true", a.admin, strings.Replace(string(x.body), `"formatVersion":1,`, "", 1))
+	unversioned := strings.TrimSpace(strings.Replace(string(x.body), `"formatVersion":1,`, "", 1))
+	if r := a.must(400, post, models+"/import?strict=true", a.admin, unversioned); !strings.Contains(string(r.body), "is not a known field") {
+		t.Errorf("without formatVersion: got %s, want the unknown fields", r.body)
+	}
+	a.must(201, post, models+"/import?strict=true", a.admin, strings.TrimSuffix(unversioned, "}")+`,"key":"last","formatVersion":1}`)
 
 	body := fmt.Sprintf(`{"format":"praetor","key":"copy","model":%s}`, x.body)
 	a.must(403, post, models+"/import", a.editor, body)

@@ -649,11 +649,13 @@ func TestDeletionsPrintJSON(t *testing.T) {
 func TestAFailedWarehouseTestPrintsJSONAndFails(t *testing.T) {
 	clearEnvironment(t)
 	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `{"connections":[{"id":"x"}],"ok":false,"error":{"code":"c","message":"refused"}}`)
+		fmt.Fprint(w, `{"id":"x","connections":[{"id":"x"}],"ok":false,"error":{"code":"c","message":"refused"}}`)
 	}))
 	defer engine.Close()
-	if code, out, errs := command(t, "warehouse test --json --key prk_test --url "+engine.URL); code == exitOK || !json.Valid([]byte(out)) || !strings.Contains(errs, "refused") {
-		t.Errorf("got exit code %d, %s%s, want JSON and a failure", code, out, errs)
+	for _, line := range []string{"warehouse test", "warehouse connect files"} {
+		if code, out, errs := command(t, line+" --json --key prk_test --url "+engine.URL); code == exitOK || !json.Valid([]byte(out)) || !strings.Contains(errs, "refused") {
+			t.Errorf("%s: got exit code %d, %s%s, want JSON and a failure", line, code, out, errs)
+		}
 	}
 }
 

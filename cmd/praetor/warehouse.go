@@ -90,7 +90,8 @@ func (c *warehouseConnect) Run(ctx context.Context, env *environment) error {
 		return err
 	}
 	if c.JSON {
-		return printJSON(env.out, n)
+		// The output is one document: the connection.
+		return errors.Join(printJSON(env.out, n), c.try(ctx, &environment{out: io.Discard}, engine, n.ID))
 	}
 	if err := printConnection(env.out, &n); err != nil {
 		return err

@@ -90,5 +90,5 @@ func (c *auditExport) Run(ctx limited, env *environment, engine *client.Client) 
 	if c.Output == "" {
 		return engine.Audit.Export(ctx, c.Format, env.out)
 	}
-	return replaceFile(c.Output, func(w io.Writer) error { return engine.Audit.Export(ctx, c.Format, w) })
+	return exportFile(env, c.Output, func(w io.Writer) error { return engine.Audit.Export(ctx, c.Format, w) })
 }

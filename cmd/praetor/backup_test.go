@@ -250,3 +250,27 @@ func TestABackupOfADamagedHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestAStaleExportReplacesNoFile(t *testing.T) {
+	clearEnvironment(t)
+	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("X-Stale", "true")
+		fmt.Fprint(w, `{"data":[]}`)
+	}))
+	defer engine.Close()
+	for _, line := range []string{"outcomes export ", "audit export -o "} {
+		file := filepath.Join(t.TempDir(), "o.ndjson")
+		line += file + " --key k --url " + engine.URL
+		command(t, line)
+		if _, err := os.Stat(file); err != nil {
+			t.Errorf("%s: got %v, want a new file", line, err)
+		}
+		if err := os.WriteFile(file, []byte("older"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		code, _, errs := command(t, line)
+		if got, _ := os.ReadFile(file); string(got) != "older" || code != exitFailed {
+			t.Errorf("%s: got %q, exit code %d, %s, want the older file and a failure", line, got, code, errs)
+		}
+	}
+}

@@ -28,7 +28,7 @@ func (c *outcomesExport) Run(ctx context.Context, env *environment) error {
 		fmt.Fprintf(env.err, "warning: %s gets lines of JSON, not CSV; for a table, use a name that ends in .parquet\n", c.File)
 	}
 	var n int
-	err = replaceFile(c.File, func(w io.Writer) (err error) {
+	err = exportFile(env, c.File, func(w io.Writer) (err error) {
 		out := historyfile.NewWriter(w, strings.HasSuffix(c.File, ".parquet"))
 		n, err = c.copy(ctx, engine, out)
 		return errors.Join(err, out.Close())

@@ -48,6 +48,19 @@ func replaceFile(path string, write func(io.Writer) error) error {
 	return os.Rename(part, path)
 }
 
+// exportFile is replaceFile, except that stale answers replace no older file.
+func exportFile(env *environment, path string, write func(io.Writer) error) error {
+	return replaceFile(path, func(w io.Writer) error {
+		if err := write(w); err != nil || !env.stale.Load() {
+			return err
+		}
+		if older, err := os.Lstat(path); err == nil && older.Mode().IsRegular() {
+			return fmt.Errorf("%s is not replaced: the export may lack acknowledged writes. Ask another node with --url, or name a new file", path)
+		}
+		return nil
+	})
+}
+
 // print writes the result of a command: as JSON where that is asked for, else the text.
 func (t *target) print(env *environment, v any, format string, args ...any) error {
 	if t.JSON {

@@ -39,6 +39,8 @@ func (c *doctorCommand) Run(ctx context.Context, env *environment) error {
 	found, members := doctor.OfNode(m), 0
 	if s, err := engine.Cluster.Status(ctx); err == nil {
 		found, members = doctor.Of(m, &s), len(s.Nodes)
+	} else {
+		fmt.Fprintln(env.err, "note: the cluster was not checked:", err)
 	}
 	if c.JSON {
 		err = printJSON(env.out, found)

@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"context"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 )
@@ -33,5 +35,14 @@ func TestDoctorTakesTheAddressOfTheMetrics(t *testing.T) {
 	run(context.Background(), []string{"doctor", "--metrics-url", f.URL + "/metrics"}, &environment{out: &out, err: &errs})
 	if !strings.Contains(out.String(), "no leader is known") {
 		t.Errorf("got %s%s, want the findings of the node", &out, &errs)
+	}
+}
+
+func TestDoctorSaysWhyTheClusterIsNotChecked(t *testing.T) {
+	clearEnvironment(t)
+	engine := httptest.NewServer(http.NotFoundHandler())
+	defer engine.Close()
+	if _, _, errs := command(t, "doctor --url "+engine.URL+" --metrics-url "+newFake(t).URL); !strings.Contains(errs, "not checked") || !strings.Contains(errs, "404") {
+		t.Errorf("got %q, want the error of the cluster's status", errs)
 	}
 }

@@ -40,7 +40,7 @@ func (c *Tenants) CreateSandbox(ctx context.Context, opts ...Option) (api.Sandbo
 
 // Sandboxes iterates over the sandboxes of the caller's tenant. Editors only.
 func (c *Tenants) Sandboxes(ctx context.Context) iter.Seq2[api.Tenant, error] {
-	return readable[api.Tenant]{c.conn, sandboxesPath}.All(ctx)
+	return listable[api.Tenant]{c.conn, sandboxesPath}.All(ctx)
 }
 
 // DeleteSandbox deletes a sandbox with all that it has.

@@ -106,9 +106,9 @@ type (
 	Webhooks struct {
 		collection[api.Webhook, api.WebhookFields, api.WebhookFields]
 	}
-	Alerts        struct{ readable[api.Alert] }  // what of the models needs attention
-	Keys          struct{ readable[api.Key] }    // API keys of a tenant, in lists without their secrets
-	Tenants       struct{ readable[api.Tenant] } // tenants and sandboxes
+	Alerts        struct{ listable[api.Alert] }  // what of the models needs attention
+	Keys          struct{ listable[api.Key] }    // API keys of a tenant, in lists without their secrets
+	Tenants       struct{ listable[api.Tenant] } // tenants and sandboxes
 	Jobs          struct{ *conn }                // trainings in the background
 	Optimizations struct{ *conn }                // of /api/v2, with their models
 	Warehouse     struct{ *conn }                // where the observations of optimizations come from
@@ -161,13 +161,13 @@ func New(cfg Config) (*Client, error) {
 		conn: c, Models: &Models{}, Families: &Families{}, Jobs: &Jobs{c}, Alerts: &Alerts{}, Experiments: &Experiments{}, Optimizations: &Optimizations{c},
 		Warehouse: &Warehouse{c}, Webhooks: &Webhooks{}, Audit: &Audit{c}, Keys: &Keys{}, Tenants: &Tenants{}, Cluster: &Cluster{c},
 	}
-	a.Models.readable = readable[api.Model]{c, modelsPath}
-	a.Families.readable = readable[api.Family]{c, familiesPath}
-	a.Experiments.readable = readable[api.Experiment]{c, "/api/v1/experiments"}
-	a.Webhooks.readable = readable[api.Webhook]{c, "/api/v1/webhooks"}
-	a.Alerts.readable = readable[api.Alert]{c, "/api/v1/alerts"}
-	a.Keys.readable = readable[api.Key]{c, keysPath}
-	a.Tenants.readable = readable[api.Tenant]{c, tenantsPath}
+	a.Models.listable = listable[api.Model]{c, modelsPath}
+	a.Families.listable = listable[api.Family]{c, familiesPath}
+	a.Experiments.listable = listable[api.Experiment]{c, "/api/v1/experiments"}
+	a.Webhooks.listable = listable[api.Webhook]{c, "/api/v1/webhooks"}
+	a.Alerts.listable = listable[api.Alert]{c, "/api/v1/alerts"}
+	a.Keys.listable = listable[api.Key]{c, keysPath}
+	a.Tenants.listable = listable[api.Tenant]{c, tenantsPath}
 	return a, nil
 }
 

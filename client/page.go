@@ -19,14 +19,14 @@ type ListOptions struct {
 // maxPage is the largest page the server gives.
 const maxPage = 100
 
-// readable is a collection that has pages, and things under an id.
-type readable[T any] struct {
+// listable is a collection that has pages.
+type listable[T any] struct {
 	*conn
 	path string
 }
 
 // List returns a page.
-func (c readable[T]) List(ctx context.Context, lo ListOptions, opts ...Option) (api.Page[T], error) {
+func (c listable[T]) List(ctx context.Context, lo ListOptions, opts ...Option) (api.Page[T], error) {
 	query := url.Values{}
 	if lo.Limit > 0 {
 		query.Set("limit", strconv.Itoa(lo.Limit))
@@ -38,7 +38,7 @@ func (c readable[T]) List(ctx context.Context, lo ListOptions, opts ...Option) (
 }
 
 // All walks all pages; it ends with the first error.
-func (c readable[T]) All(ctx context.Context) iter.Seq2[T, error] {
+func (c listable[T]) All(ctx context.Context) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		lo := ListOptions{Limit: maxPage}
 		for {
@@ -60,6 +60,9 @@ func (c readable[T]) All(ctx context.Context) iter.Seq2[T, error] {
 		}
 	}
 }
+
+// readable is one that also has things under an id.
+type readable[T any] struct{ listable[T] }
 
 // Get returns the one with an id, or of a family with a name.
 func (c readable[T]) Get(ctx context.Context, id string, opts ...Option) (T, error) {

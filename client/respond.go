@@ -44,7 +44,7 @@ func (c *Client) RespondBulk(ctx context.Context, outcomes []api.Outcome, opts .
 
 // Interactions returns a page of the recorded outcomes.
 func (c *Client) Interactions(ctx context.Context, lo ListOptions, opts ...Option) (api.Page[api.Interaction], error) {
-	return readable[api.Interaction]{c.conn, "/api/v1/interaction-history"}.List(ctx, lo, opts...)
+	return listable[api.Interaction]{c.conn, "/api/v1/interaction-history"}.List(ctx, lo, opts...)
 }
 
 // hasKey reports whether the caller gave the option IdempotencyKey.

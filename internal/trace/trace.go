@@ -189,6 +189,9 @@ func nothing(error) {}
 
 func ending(span otel.Span) func(error) {
 	return func(err error) {
+		if call, ok := errors.AsType[*url.Error](err); ok { // a URL may have a secret
+			err = call.Err
+		}
 		if err != nil {
 			span.SetStatus(codes.Error, err.Error())
 		}

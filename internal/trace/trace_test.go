@@ -87,7 +87,7 @@ func TestExport(t *testing.T) {
 		t.Fatal(err)
 	}
 	req = req.WithContext(ctx)
-	Call(req)(nil)
+	Call(req)(&url.Error{Op: "Post", URL: "http://scorer.example/x?token=secret", Err: io.EOF})
 	span.End(503, "req-1", "acme")
 	if err := tracer.Close(t.Context()); err != nil {
 		t.Fatal(err)
@@ -98,6 +98,9 @@ func TestExport(t *testing.T) {
 	step, call, server := s.spans[0], s.spans[1], s.spans[2]
 	if server.Name != "POST /score/{id}" || server.Kind != wire.Span_SPAN_KIND_SERVER || server.Status.Code != wire.Status_STATUS_CODE_ERROR || !strings.Contains(server.String(), "acme") {
 		t.Errorf("the request's span: %v", server)
+	}
+	if call.Status.Message != "EOF" {
+		t.Errorf("the call failed with %q, want the cause without the URL", call.Status.Message)
 	}
 	if step.Status.Message != "no quorum" || !slices.Equal(step.ParentSpanId, server.SpanId) || !slices.Equal(call.ParentSpanId, server.SpanId) {
 		t.Errorf("the parts are %v and %v, want them within the request's", step, call)

@@ -107,7 +107,11 @@ func (c *common) key(row []Cell) uint64 {
 	if c.idempotency < 0 || row[c.idempotency].noID() {
 		return 0
 	}
-	return attribution.KeyOf(string(row[c.idempotency].appendText(nil)))
+	cell := row[c.idempotency]
+	if cell.Type == Time {
+		cell.Type = Int // its milliseconds
+	}
+	return attribution.KeyOf(string(cell.appendText(nil)))
 }
 
 // is reports whether a cell has the text.

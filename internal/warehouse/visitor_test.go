@@ -10,3 +10,10 @@ func TestATextForNullIsNoVisitor(t *testing.T) {
 		}
 	}
 }
+
+func TestAKeyMayBeATime(t *testing.T) {
+	var c common
+	if a, b := c.key([]Cell{{Type: Time, Int: 1000}}), c.key([]Cell{{Type: Time, Int: 1001}}); a == 0 || a == b {
+		t.Errorf("got the keys %d and %d, want two different ones", a, b)
+	}
+}

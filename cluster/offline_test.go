@@ -97,3 +97,25 @@ func TestNodeAloneRefusesPeers(t *testing.T) {
 		ready(t, open(t, alone, &counter{}))
 	}
 }
+
+func TestADryRecoveryLeavesADamagedSnapshot(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t)
+	n := open(t, cfg, &counter{})
+	ready(t, n)
+	propose(t, n, "a")
+	must(t, n.Snapshot(t.Context()))
+	must(t, n.Close(t.Context()))
+	infos, err := n.dir.Snapshots.Store.List()
+	must(t, err)
+	path := infos[0].Path
+	must(t, os.RemoveAll(path))
+	must(t, os.Mkdir(path, 0o700))
+	for _, dry := range []bool{true, false} {
+		_, err := Recover(cfg.DataDir, dry, firstCommand, testLog(t))
+		must(t, err)
+		if _, err := os.Stat(path); (err == nil) != dry {
+			t.Errorf("dry run %t: got %v for the snapshot", dry, err)
+		}
+	}
+}

@@ -117,6 +117,9 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 	if d.Start, err = chooseStart(store, d.Log, d.HighWater.Index(), log); err != nil {
 		return nil, err
 	}
+	if err := d.Start.setAside(store, log); err != nil {
+		return nil, err
+	}
 	if err := d.Start.checkTerm(d.Log); err != nil {
 		return nil, err
 	}

@@ -17,6 +17,8 @@ type Start struct {
 	Last       uint64 // the last entry, of the snapshot or of the log
 	term       uint64 // of that entry
 	Membership raft.Configuration
+	index      uint64   // of the snapshot
+	damaged    []string // ids of newer snapshots
 }
 
 // chooseStart verifies what is on the disk before Raft sees it. It takes the newest
@@ -36,9 +38,9 @@ func chooseStart(snaps *snapshot.Store, logs *logstore.Store, high uint64, log z
 			log.Error().Err(err).Str("snapshot", info.Path).Msg("snapshot cannot be used")
 			continue
 		}
-		return startFrom(snaps, logs, high, info, bad, reasons, log)
+		return startFrom(snaps, logs, high, info, bad, reasons)
 	}
-	return startFrom(snaps, logs, high, snapshot.Info{}, bad, reasons, log)
+	return startFrom(snaps, logs, high, snapshot.Info{}, bad, reasons)
 }
 
 func verifyInfo(snaps *snapshot.Store, info snapshot.Info) error {
@@ -51,10 +53,9 @@ func verifyInfo(snaps *snapshot.Store, info snapshot.Info) error {
 	return snaps.Verify(info.ID)
 }
 
-// startFrom checks the newest whole snapshot and the log after it. Then it sets the damaged
-// snapshots aside.
-func startFrom(snaps *snapshot.Store, logs *logstore.Store, high uint64, from snapshot.Info, bad []string, reasons []error, log zerolog.Logger) (Start, error) {
-	b := Start{Snapshot: from.ID}
+// startFrom checks the newest whole snapshot and the log after it.
+func startFrom(snaps *snapshot.Store, logs *logstore.Store, high uint64, from snapshot.Info, bad []string, reasons []error) (Start, error) {
+	b := Start{Snapshot: from.ID, index: from.Index, damaged: bad}
 	if from.ID != "" {
 		conf, _, err := decodeMembership(from.Manifest.Configuration)
 		if err != nil {
@@ -68,15 +69,20 @@ func startFrom(snaps *snapshot.Store, logs *logstore.Store, high uint64, from sn
 	if err := b.follow(logs, from.Index, high); err != nil {
 		return b, errors.Join(append(reasons, err)...)
 	}
-	for _, id := range bad {
+	return b, nil
+}
+
+// setAside takes the damaged snapshots out of the store.
+func (b *Start) setAside(snaps *snapshot.Store, log zerolog.Logger) error {
+	for _, id := range b.damaged {
 		path, err := snaps.Quarantine(id)
 		if err != nil {
-			return b, err
+			return err
 		}
-		log.Warn().Str("path", path).Uint64("from", from.Index).Uint64("to", b.Last).
+		log.Warn().Str("path", path).Uint64("from", b.index).Uint64("to", b.Last).
 			Msg("damaged snapshot set aside; an older state and the log replace it, the directory can be removed")
 	}
-	return b, nil
+	return nil
 }
 
 // follow reads the log from the entry after from to its end.

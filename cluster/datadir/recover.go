@@ -70,6 +70,9 @@ func Recover(dataDir string, dry bool, first func(last int64) ([]byte, error), l
 	if err != nil || dry {
 		return r, err
 	}
+	if err := from.setAside(snaps, log); err != nil {
+		return r, err
+	}
 	at, err := from.lastTime(snaps, logs)
 	if err != nil {
 		return r, err

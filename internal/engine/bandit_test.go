@@ -157,3 +157,22 @@ func TestBanditHealthOfACluster(t *testing.T) {
 		}
 	}
 }
+
+func TestABanditOfOneClassHasNotConverged(t *testing.T) {
+	t.Parallel()
+	n := fresh(t)
+	m := n.model("m", decision.ThompsonBandit)
+	n.rank(m.ID, 400, "a", "b")
+	for _, offer := range []string{"a", "b"} {
+		all := repeat(1000, outcome("accept", "c", offer))
+		for i := range all {
+			all[i].ModelID = m.ID
+		}
+		n.record(all...)
+	}
+	n.Monitoring.Scores.Replicate(n.ctx, now())
+	monitoring.NewWatcher(n.Engine.Monitoring).Look(n.ctx, now())
+	if got := n.alertsOf(n.tenant, monitoring.AlertFilter{State: monitor.Open}); len(got) != 1 || got[0].Name != monitor.RuleOneClass {
+		t.Errorf("got %+v, want one_class alone", got)
+	}
+}

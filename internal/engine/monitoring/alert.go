@@ -96,6 +96,9 @@ func (s *Monitoring) broken(mr *machine.Model, life *monitor.Life, now decision.
 	spec := mr.Actor.Published().Spec
 	if p := policyOf(mr, now); p != nil {
 		all = withOnlyYeses(life.BanditAlerts(mr.ID, p, now), mr, now)
+		if slices.ContainsFunc(all, func(a monitor.Alert) bool { return a.Name == monitor.RuleOneClass }) { // such outcomes show no best arm
+			all = slices.DeleteFunc(all, func(a monitor.Alert) bool { return a.Name == monitor.RuleConverged })
+		}
 	} else {
 		all = withOnlyYeses(life.Alerts(mr.ID, now), mr, now)
 		if spec != nil && monitor.GivesProbabilities(spec) && s.Node.Level() >= monitor.LevelCalibration {

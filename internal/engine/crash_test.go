@@ -196,3 +196,11 @@ func TestTrainingWhileANodeIsAway(t *testing.T) {
 	}
 	t.Errorf("a training has %d rows, want the 300 decisions of the node that is there", rows)
 }
+
+func TestReplayNamesTMPDIR(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("TMPDIR", filepath.Join(dir, "absent"))
+	if _, err := Replay(t.Context(), dir, zerolog.Nop()); err == nil || !strings.Contains(err.Error(), "set TMPDIR") {
+		t.Errorf("got %v, want the advice to set TMPDIR", err)
+	}
+}

@@ -20,7 +20,7 @@ import (
 func Replay(ctx context.Context, dataDir string, log zerolog.Logger) (d machine.Digest, err error) {
 	scratch, err := os.MkdirTemp("", "praetor-replay-")
 	if err != nil {
-		return d, fmt.Errorf("engine: replay: %w", err)
+		return d, fmt.Errorf("engine: replay: %w; set TMPDIR to a writable directory with room for the history", err)
 	}
 	defer func() { _ = os.RemoveAll(scratch) }()
 	options := history.DefaultOptions()

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/praetor-engine/praetor/client"
+	"github.com/praetor-engine/praetor/internal/app"
 )
 
 // operatorKeyVariable holds the operator's key. There is no flag for the key
@@ -93,16 +93,11 @@ func (t *target) operatorKey() (string, error) {
 		}
 		return "", errors.New("the operator's key is needed: give --operator-key-file or set " + operatorKeyVariable)
 	}
-	content, err := os.ReadFile(t.OperatorKeyFile)
+	keys, err := app.ReadSecrets("--operator-key-file", "", t.OperatorKeyFile)
 	if err != nil {
-		return "", fmt.Errorf("--operator-key-file: %w", err)
+		return "", err
 	}
-	for line := range strings.Lines(strings.TrimPrefix(string(content), "\ufeff")) {
-		if key := strings.TrimSpace(line); key != "" && key[0] != '#' {
-			return key, nil // a second one may follow it
-		}
-	}
-	return "", fmt.Errorf("--operator-key-file: %s is empty", t.OperatorKeyFile)
+	return keys[0], nil // a second one may follow it
 }
 
 // open returns the client of a command with the time that its calls may take; done closes

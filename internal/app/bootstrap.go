@@ -15,7 +15,7 @@ var bootstrapKeyForm = regexp.MustCompile(`^prk_[A-Za-z0-9_-]{32,124}$`)
 
 // bootstrapKey returns the key of the first tenant, empty when none is to be made.
 func (c *Config) bootstrapKey() (string, error) {
-	keys, err := readSecrets("first tenant's key", c.BootstrapKey, c.BootstrapKeyFile)
+	keys, err := ReadSecrets("first tenant's key", c.BootstrapKey, c.BootstrapKeyFile)
 	if err != nil || len(keys) == 0 {
 		return "", err
 	}

@@ -155,7 +155,7 @@ func (c *Config) credentials() (*vault.Keys, error) {
 
 // parts returns the configurations of the server and of the engine, checked.
 func (c *Config) parts() (server httpapi.Config, eng engine.Config, err error) {
-	operatorKeys, err := readSecrets("operator's key", c.OperatorKey, c.OperatorKeyFile)
+	operatorKeys, err := ReadSecrets("operator's key", c.OperatorKey, c.OperatorKeyFile)
 	if err != nil {
 		return server, eng, err
 	}

@@ -35,7 +35,7 @@ func (c *Config) nodePort(cfg *cluster.Config) error {
 		cfg.TLS = &cluster.TLSConfig{CertFile: c.NodeTLSCert, KeyFile: c.NodeTLSKey, CAFile: c.NodeTLSCA}
 	}
 	var err error
-	if cfg.JoinSecrets, err = readSecrets("join secret", c.JoinSecret, c.JoinSecretFile); err != nil {
+	if cfg.JoinSecrets, err = ReadSecrets("join secret", c.JoinSecret, c.JoinSecretFile); err != nil {
 		return err
 	}
 	return c.checkPlain(cfg)
@@ -81,9 +81,9 @@ func (c *Config) checkPlain(cfg *cluster.Config) error {
 	return nil
 }
 
-// readSecrets returns the secrets of a setting or its file, one a line; none when
+// ReadSecrets returns the secrets of a setting or its file, one a line; none when
 // neither is set.
-func readSecrets(what, value, file string) ([]string, error) {
+func ReadSecrets(what, value, file string) ([]string, error) {
 	if file != "" {
 		if value != "" {
 			return nil, fmt.Errorf("set the %s or its file, not both", what)

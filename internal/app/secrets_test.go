@@ -13,11 +13,11 @@ func TestACommentIsNoSecret(t *testing.T) {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := readSecrets("key", "", file); !slices.Equal(got, want) || (err != nil) != (want == nil) {
+		if got, err := ReadSecrets("key", "", file); !slices.Equal(got, want) || (err != nil) != (want == nil) {
 			t.Errorf("%q: got %q, %v", content, got, err)
 		}
 	}
-	if got, _ := readSecrets("key", "#random", ""); len(got) != 1 {
+	if got, _ := ReadSecrets("key", "#random", ""); len(got) != 1 {
 		t.Errorf("a variable: got %q", got)
 	}
 }

@@ -39,6 +39,7 @@ var bodies = []struct {
 	{"ImportStatus", ImportStatus{}},
 	{"UndoneImport", UndoneImport{}},
 	{"Monitoring", Monitoring{}},
+	{"PredictorReport", PredictorReport{}},
 	{"ModelFigures", ModelFigures{}},
 	{"ModelAlert", Alert{}},
 	{"OfferReport", OfferReport{}},

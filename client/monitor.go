@@ -29,6 +29,11 @@ func (c *Models) MonitoringOfAll(ctx context.Context, days int, opts ...Option) 
 	return out.Data, err
 }
 
+// Predictors measures a model's inputs against the outcomes recorded so far.
+func (c *Models) Predictors(ctx context.Context, id string, opts ...Option) (api.PredictorReport, error) {
+	return result[api.PredictorReport](ctx, c, call{method: http.MethodGet, path: modelPath(id, "predictors"), safe: true}, opts)
+}
+
 // Snooze puts an open alert off for some days.
 func (c *Alerts) Snooze(ctx context.Context, id string, days int, opts ...Option) (api.Alert, error) {
 	body := map[string]int{"days": days}

@@ -129,6 +129,8 @@ func newFake(t *testing.T) *fakeEngine {
 		"POST /api/v1/cluster/transfer":               {200, clusterJSON},
 		"GET /api/v1/jobs/job_1":                      {200, `{"jobId":"job_1","modelId":"model_1","status":"succeeded","progress":1,"version":4,"metrics":{"auc":0.8}}`},
 		"GET /api/v1/algorithm-models/model_1/export": {200, `{"format":"praetor"}`},
+		"GET /api/v1/algorithm-models/model_1/predictors": {200, `{"sampleCount":300,"positives":30,"predictors":[
+			{"field":"tags","member":"new","kind":"member","auc":0.6,"strongestOffer":{"offerId":"gold","auc":0.7}}]}`},
 		"GET /api/v1/algorithm-models/model_1/monitoring": {200, `{"modelId":"model_1","modelKey":"cards","total":{"responses":300,"rate":0.1,"served":5000,"joined":200,"auc":0.71},
 			"days":[{"date":"2026-01-20","responses":300,"rate":0.1}],"alerts":[` + alertJSON + `],"bandit":` + banditJSON + `}`},
 		"GET /api/v1/algorithm-models/model_1/decision-log":    {200, decisionLogJSON},
@@ -266,6 +268,11 @@ func TestCommands(t *testing.T) {
 			"models train model_1 --detach",
 			[]string{"GET /api/v1/algorithm-models/model_1 " + tenantKey, "POST /api/v1/algorithm-models/model_1/train " + tenantKey},
 			[]string{"job          job_1", "queued"},
+		},
+		{
+			"models predictors model_1",
+			[]string{"GET /api/v1/algorithm-models/model_1 " + tenantKey, "GET /api/v1/algorithm-models/model_1/predictors " + tenantKey},
+			[]string{"300 rows, 30 of them positive", "tags new  member  0.6000  –", "0.7000 gold"},
 		},
 		{
 			"models monitor model_1",

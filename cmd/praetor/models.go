@@ -15,16 +15,17 @@ import (
 )
 
 type modelsCommands struct {
-	List    modelsList    `cmd:"" help:"List the models."`
-	Show    modelsShow    `cmd:"" help:"Show a model with its metrics and versions."`
-	Train   modelsTrain   `cmd:"" help:"Train a model on the outcomes recorded so far."`
-	Monitor modelsMonitor `cmd:"" help:"Show what a model did since it serves: responses, and how good its scores were."`
-	Log     modelsLog     `cmd:"" help:"Show or change which of a model's decisions are logged."`
-	Reset   modelsReset   `cmd:"" help:"Make a model forget what it learned, of one input or of all."`
-	Upgrade modelsUpgrade `cmd:"" help:"Make a model of the next type on the ladder of a model."`
-	Promote modelsPromote `cmd:"" help:"Change a model's status in its family: make it the champion, or another."`
-	Export  modelsExport  `cmd:"" help:"Write a model to standard output, for another engine or library."`
-	Import  modelsImport  `cmd:"" help:"Make a model of a file that another engine or library exported."`
+	List       modelsList       `cmd:"" help:"List the models."`
+	Show       modelsShow       `cmd:"" help:"Show a model with its metrics and versions."`
+	Train      modelsTrain      `cmd:"" help:"Train a model on the outcomes recorded so far."`
+	Monitor    modelsMonitor    `cmd:"" help:"Show what a model did since it serves: responses, and how good its scores were."`
+	Predictors modelsPredictors `cmd:"" help:"Show how well each input of a model predicts alone, and its drift; --json has the bins."`
+	Log        modelsLog        `cmd:"" help:"Show or change which of a model's decisions are logged."`
+	Reset      modelsReset      `cmd:"" help:"Make a model forget what it learned, of one input or of all."`
+	Upgrade    modelsUpgrade    `cmd:"" help:"Make a model of the next type on the ladder of a model."`
+	Promote    modelsPromote    `cmd:"" help:"Change a model's status in its family: make it the champion, or another."`
+	Export     modelsExport     `cmd:"" help:"Write a model to standard output, for another engine or library."`
+	Import     modelsImport     `cmd:"" help:"Make a model of a file that another engine or library exported."`
 }
 
 type modelsList struct {

@@ -181,6 +181,35 @@ func printBandit(env *environment, modelType string, b *api.Bandit) error {
 	return printTable(env.out, titles, rows)
 }
 
+type modelsPredictors struct {
+	modelArgument `embed:""`
+}
+
+func (c *modelsPredictors) Run(ctx limited, env *environment, engine *client.Client, model *api.Model) error {
+	r, err := engine.Models.Predictors(ctx, model.ID)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return printJSON(env.out, r)
+	}
+	fmt.Fprintf(env.out, "%d rows, %d of them positive; trained: %s\n", r.SampleCount, r.Positives, moment(r.TrainedAt))
+	if r.Truncated {
+		fmt.Fprintf(env.out, "there are more inputs than these %d\n", len(r.Predictors))
+	}
+	var rows [][]string
+	for _, p := range r.Predictors {
+		strongest := "–"
+		if o := p.StrongestOffer; o != nil {
+			strongest = figure(&o.AUC) + " " + o.OfferID
+		}
+		rows = append(rows, []string{
+			strings.TrimSpace(p.Field + " " + p.Member), p.Kind, figure(&p.AUC), figure(p.AUCWithinOffers), strongest, figure(&p.MissingRate), figure(p.PSI),
+		})
+	}
+	return printTable(env.out, []string{"INPUT", "KIND", "AUC", "WITHIN OFFERS", "STRONGEST OFFER", "MISSING", "PSI"}, rows)
+}
+
 // figure shows a figure that may not be known.
 func figure(v *float64) string {
 	if v == nil {

@@ -109,7 +109,10 @@ func (n *Node) housekeep() {
 			default:
 			}
 		case <-tick.C:
-			n.raiseHighWater()
+			if n.raiseHighWater(); n.dir.LacksSnapshot() {
+				n.log.Error().Msg("the snapshots were deleted, and this node could not start; it takes a new one")
+				n.snapshotNow()
+			}
 		case <-n.stop:
 			return
 		}
@@ -131,10 +134,10 @@ func (n *Node) snapshotNow() {
 }
 
 func (n *Node) raiseHighWater() {
-	if n.full.is.Load() {
+	if n.dir.Log.CheckFile() != nil || n.full.is.Load() {
 		return
 	}
-	_, err := os.Stat(filepath.Join(n.cfg.DataDir, logstore.FileName)) // it is open, so it would take writes that no start can read
+	_, err := os.Stat(filepath.Join(n.cfg.DataDir, logstore.FileName)) // it may be a link to the log
 	if err == nil {
 		err = n.writeMarks()
 	}

@@ -158,12 +158,19 @@ func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
 }
 
 // Snapshot takes a snapshot now. With nothing applied since the last one it does
-// nothing.
+// nothing, unless that one was deleted.
 func (n *Node) Snapshot(ctx context.Context) error {
 	if err := n.Err(); err != nil {
 		return err
 	}
-	if n.fsm.SinceSnapshot().Entries == 0 {
+	if n.dir.LacksSnapshot() {
+		if err := n.dir.Log.CheckFile(); err != nil {
+			return err
+		}
+		if err := n.dir.Snapshots.Store.MakeDir(); err != nil {
+			return err
+		}
+	} else if n.fsm.SinceSnapshot().Entries == 0 {
 		return nil
 	}
 	if n.full.is.Load() { // Raft waits for room, and would not answer before
@@ -297,7 +304,7 @@ func (n *Node) leave(ctx context.Context) error {
 	}
 	// An eighth of the way to the next snapshot is worth one: it makes the next
 	// start as much shorter.
-	if n.worthSnapshot(8) {
+	if n.worthSnapshot(8) || n.dir.LacksSnapshot() {
 		if err := n.Snapshot(ctx); err != nil {
 			n.log.Warn().Err(err).Msg("no snapshot at the stop; the next start applies the log instead")
 		}

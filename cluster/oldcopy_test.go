@@ -146,3 +146,40 @@ func TestOlderCopiesOfAllNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestAMovedDirectoryTakesNoWrites(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t)
+	n := open(t, cfg, &counter{})
+	ready(t, n)
+	propose(t, n, "a")
+	log := cfg.DataDir + "/raft.db"
+	data, err := os.ReadFile(log)
+	must(t, err)
+	must(t, os.WriteFile(log+".copy", data, 0o600))
+	must(t, os.Rename(log+".copy", log))
+	if _, err := n.sync(t.Context()); err == nil || n.Err() == nil {
+		t.Errorf("got %v and %v, want a refused write and a stopped node", err, n.Err())
+	}
+}
+
+func TestDeletedSnapshotsAreTakenAgain(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t)
+	cfg.SnapshotEntries, cfg.TrailingEntries = 8, 16
+	n := open(t, cfg, &counter{})
+	ready(t, n)
+	for range 3 {
+		for range 10 {
+			propose(t, n, "a")
+		}
+		must(t, n.Snapshot(t.Context()))
+	}
+	before := n.dir.LacksSnapshot()
+	if first, _ := n.dir.Log.FirstIndex(); before || first == 1 {
+		t.Fatalf("the log begins at %d, and lacks a snapshot: %v", first, before)
+	}
+	must(t, os.Rename(cfg.DataDir+"/snapshots", t.TempDir()+"/away"))
+	must(t, n.Close(t.Context()))
+	ready(t, open(t, cfg, &counter{}))
+}

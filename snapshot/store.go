@@ -52,10 +52,7 @@ func Open(dir string, o Options) (*Store, error) {
 	if s.retain < 1 {
 		return nil, fmt.Errorf("snapshot store: retain is %d, want at least 1", s.retain)
 	}
-	if err := s.fs.MkdirAll(dir); err != nil {
-		return nil, fmt.Errorf("snapshot store: %w", err)
-	}
-	if err := syncDir(s.fs, filepath.Dir(dir)); err != nil {
+	if err := s.MakeDir(); err != nil {
 		return nil, fmt.Errorf("snapshot store: %w", err)
 	}
 	if err := s.removeLeftovers(); err != nil {
@@ -107,6 +104,14 @@ func (s *Store) List() ([]Info, error) {
 		infos = append(infos, info)
 	}
 	return infos, nil
+}
+
+// MakeDir makes the store's directory if it is not there.
+func (s *Store) MakeDir() error {
+	if err := s.fs.MkdirAll(s.dir); err != nil {
+		return err
+	}
+	return syncDir(s.fs, filepath.Dir(s.dir))
 }
 
 // openManifest reads a manifest and holds it against the directory's name.

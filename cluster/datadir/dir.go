@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -130,6 +131,16 @@ func Open(path string, o Options, log zerolog.Logger) (_ *Dir, err error) {
 	d.Snapshots = &Snapshots{Store: store, high: d.HighWater, roster: d.Log.Roster, applied: d.applied, fail: fail, start: d.Start.Snapshot}
 	d.Log.KeepAfter, d.Log.Applied, d.Log.OnFail = d.Snapshots.keepAfter, d.applied, fail
 	return d, nil
+}
+
+// LacksSnapshot reports whether a start would need a snapshot that is not there.
+func (d *Dir) LacksSnapshot() bool {
+	first, err := d.Log.FirstIndex()
+	if err != nil || first == 1 || d.applied() == 0 {
+		return false
+	}
+	infos, err := d.Snapshots.Store.List()
+	return errors.Is(err, fs.ErrNotExist) || err == nil && (len(infos) == 0 || infos[0].Index+1 < first)
 }
 
 // applied returns the last index that this node is known to have applied, before a

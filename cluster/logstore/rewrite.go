@@ -116,10 +116,14 @@ func (r *rewrite) finish(temp string) error {
 	if err := r.copyStable(); err != nil {
 		return err
 	}
+	file, err := os.Stat(temp)
+	if err != nil {
+		return err
+	}
 	if err := os.Rename(temp, s.Path); err != nil {
 		return err
 	}
-	s.bolt, r.other = r.other, s.bolt
+	s.bolt, r.other, s.file = r.other, s.bolt, file
 	if err := durable.SyncDir(filepath.Dir(s.Path)); err != nil {
 		s.unsafe, r.unsafe = fmt.Errorf("replace the log %s: %w", s.Path, err), true
 		return s.unsafe

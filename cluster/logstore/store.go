@@ -44,6 +44,7 @@ type Store struct {
 	// mu is held to read by every use of bolt, and to write while Rewrite replaces it.
 	mu      sync.RWMutex
 	bolt    *raftboltdb.BoltStore
+	file    fs.FileInfo   // of bolt
 	unsafe  error         // set when it is not known which file a crash would leave
 	deletes atomic.Uint64 // transactions that have deleted entries
 	// rewriting is held by Rewrite. Close waits for it: afterwards the directory may be another process's.
@@ -96,8 +97,12 @@ func Open(dir string, readOnly bool) (s *Store, err error) {
 	if err != nil {
 		return nil, decision.Errorf(decision.KindInternal, "log %s cannot be opened: %v; another process may hold it, or it is damaged: then rebuild this node from its peers", path, err)
 	}
+	file, err := os.Stat(path)
+	if err != nil {
+		return nil, errors.Join(err, bolt.Close())
+	}
 	return &Store{
-		bolt: bolt, Path: path, Roster: new(Roster), HeaderDamaged: damaged,
+		bolt: bolt, file: file, Path: path, Roster: new(Roster), HeaderDamaged: damaged,
 		KeepAfter: func() uint64 { return 0 },
 		Applied:   func() uint64 { return 0 },
 		OnFail:    func(error) {},
@@ -256,6 +261,9 @@ func (s *Store) StoreLogs(logs []*raft.Log) error {
 			return fmt.Errorf("refused from the leader: %w", err)
 		}
 	}
+	if err := s.CheckFile(); err != nil {
+		return err
+	}
 	start := time.Now()
 	if err := s.write(func() error { return s.bolt.StoreLogs(logs) }); err != nil {
 		return err
@@ -268,6 +276,20 @@ func (s *Store) StoreLogs(logs []*raft.Log) error {
 		}
 	}
 	return nil
+}
+
+// CheckFile stops the node if the open file is no longer at its path: no start could read its writes.
+func (s *Store) CheckFile() error {
+	s.mu.RLock()
+	now, err := os.Stat(s.Path)
+	gone := errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(now, s.file)
+	s.mu.RUnlock()
+	if !gone {
+		return nil
+	}
+	err = fmt.Errorf("the log %s is gone, or was replaced by a copy; stop a node before you move its data", s.Path)
+	s.OnFail(err)
+	return err
 }
 
 // writeFailed stops the node after an I/O error: what a failed fsync did not write

@@ -124,8 +124,8 @@ func (c *Capture) Checkpoint(dir string) error {
 	if err := c.image.db.Checkpoint(dir); err != nil {
 		return fmt.Errorf("history: checkpoint: %w", err)
 	}
-	if c.copied == nil {
-		return nil
+	if err := c.store.checkPlace(c.image); err != nil || c.copied == nil {
+		return err
 	}
 	if err := c.copied(); err != nil {
 		return fmt.Errorf("history: checkpoint: %w", err)

@@ -3,6 +3,7 @@ package history
 import (
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"strings"
 
@@ -43,9 +44,18 @@ func (s *Store) openDatabase(im *image, checkpoint string) error {
 			return errors.Join(err, im.db.Close(), fs.RemoveAll(im.dir))
 		}
 	}
+	im.place, _ = os.Stat(im.dir)
 	im.sweep = newSweeper(s, im)
 	im.index.store, im.index.db = s, im.db
 	return nil
+}
+
+// checkPlace fails the store if its directory was moved. The open files are then not those that a checkpoint gets.
+func (s *Store) checkPlace(im *image) error {
+	if now, err := os.Stat(im.dir); err == nil && im.place != nil && !os.SameFile(now, im.place) {
+		s.fail(fmt.Errorf("%s was replaced by a copy; stop a node before you move its data", im.dir))
+	}
+	return s.Err()
 }
 
 // openPebble opens a database. Pebble calls Fatalf when it cannot write its first files, as on a

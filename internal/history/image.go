@@ -3,6 +3,7 @@ package history
 import (
 	"errors"
 	"maps"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,7 @@ import (
 // image is a database and the memory that belongs to it. Restore replaces it as
 // a whole; who reads the old one finishes on the old one.
 type image struct {
+	place os.FileInfo // of dir; nil in memory
 	db    *pebble.DB
 	dir   string
 	sweep *sweeper

@@ -217,15 +217,12 @@ type heldOutcome struct {
 
 // bytes is about the memory of the outcome's attributes.
 func (a heldOutcome) bytes() (n int) {
-	const field = 56
 	rows := [4]decision.Row{a.Attributes, a.Context, a.OfferAttributes}
 	if a.Counted != nil {
 		rows[3] = a.Counted.OfferAttributes
 	}
 	for _, row := range rows {
-		for i := range row {
-			n += field + len(row[i].Name) + len(row[i].Text)
-		}
+		n += rowBytes(row)
 	}
 	return n
 }

@@ -44,8 +44,8 @@ type pastRow struct {
 
 // FindPasts finds the corrections. scan gives all outcomes of the tenant, whichever model learns from them.
 // It is read twice, and again if some need a correction. Each outcome of their customers with
-// these offers then takes up to 300 bytes.
-func FindPasts(scan ScanOutcomes, impression func(outcomeType string) bool) (*Pasts, error) {
+// these offers then takes up to 300 bytes. memory is TrainOptions.Memory.
+func FindPasts(scan ScanOutcomes, impression func(outcomeType string) bool, memory int) (*Pasts, error) {
 	tables, err := findTables(scan)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func FindPasts(scan ScanOutcomes, impression func(outcomeType string) bool) (*Pa
 	}
 	seed := maphash.MakeSeed()
 	pairOf := func(o *decision.Outcome) uint64 { return maphash.Comparable(seed, [2]string{o.CustomerID, o.OfferID}) }
-	wrong, err := p.wrongPairs(scan, impression, pairOf)
+	wrong, err := p.wrongPairs(scan, impression, pairOf, memory)
 	if err != nil || len(wrong) == 0 {
 		return p, err
 	}
@@ -69,7 +69,7 @@ func FindPasts(scan ScanOutcomes, impression func(outcomeType string) bool) (*Pa
 			}
 			rows = append(rows, r)
 		}
-		return nil
+		return checkPasts(len(rows), memory)
 	})
 	if err != nil {
 		return nil, err
@@ -89,8 +89,12 @@ func FindPasts(scan ScanOutcomes, impression func(outcomeType string) bool) (*Pa
 	return p, nil
 }
 
+func checkPasts(rows, memory int) error {
+	return CheckRows(300*rows, memory, "counting the customers' histories again", "do without interactionFeatures, have a shorter history")
+}
+
 // wrongPairs returns the customers and offers whose histories may need a correction. It also counts the rows of the tables.
-func (p *Pasts) wrongPairs(scan ScanOutcomes, impression func(string) bool, pairOf func(*decision.Outcome) uint64) (map[uint64]bool, error) {
+func (p *Pasts) wrongPairs(scan ScanOutcomes, impression func(string) bool, pairOf func(*decision.Outcome) uint64, memory int) (map[uint64]bool, error) {
 	wrong, tied := map[uint64]bool{}, map[*untimed][]uint64{}
 	var unseen int64 // the latest time of outcomes that no summary shows, such as silence
 	err := scan(func(o *decision.Outcome) error {
@@ -111,7 +115,7 @@ func (p *Pasts) wrongPairs(scan ScanOutcomes, impression func(string) bool, pair
 				tied[table] = append(tied[table], pairOf(o))
 			}
 		}
-		return nil
+		return checkPasts(len(wrong), memory)
 	})
 	for table, pairs := range tied {
 		if table.sorted() {

@@ -16,12 +16,15 @@ func TestFindPasts(t *testing.T) {
 	type pasts = map[decision.InteractionID]decision.Summary
 	f := func(name string, want pasts, log ...decision.Outcome) {
 		t.Helper()
-		got, err := FindPasts(scanOf(log), func(string) bool { return false })
+		got, err := FindPasts(scanOf(log), func(string) bool { return false }, 0)
 		if err != nil || !maps.Equal(got.before, want) {
 			t.Errorf("%s: got %v and %v, want %v", name, got.before, err, want)
 		}
 	}
 	var none decision.Summary
+	if _, err := FindPasts(scanOf([]decision.Outcome{row(1, 20, decision.Neutral, none), row(2, 10, decision.Positive, none)}), func(string) bool { return false }, 100); decision.KindOf(err) != decision.KindUnprocessable {
+		t.Errorf("with memory for one row: got %v", err)
+	}
 	f("in order", nil, row(1, 10, decision.Positive, none), row(2, 20, decision.Negative, decision.Summary{Positives: 1, LastContactAt: 10}))
 	f("an old answer after a silence", pasts{{Index: 1}: {Positives: 1, LastContactAt: 10}},
 		row(1, 20, decision.Neutral, none), row(2, 10, decision.Positive, none))
@@ -49,7 +52,7 @@ func TestAnAnswerIsMovedToItsImpression(t *testing.T) {
 			}
 			log = append(log, o)
 		}
-		pasts, err := FindPasts(scanOf(log), func(o string) bool { return o == "impression" })
+		pasts, err := FindPasts(scanOf(log), func(o string) bool { return o == "impression" }, 0)
 		var got []int64
 		for _, o := range log {
 			if o.Type != "impression" {

@@ -46,6 +46,14 @@ func CheckMemory(bytes, memory, names int) error {
 		"list the model's predictors without ids and free text, or raise --max-memory", names, memory>>20)
 }
 
+// CheckRows ends a training if what it holds of all rows takes more than four times TrainOptions.Memory.
+func CheckRows(bytes, memory int, what, advice string) error {
+	if memory == 0 || bytes <= 4*memory {
+		return nil
+	}
+	return decision.Errorf(decision.KindUnprocessable, "%s would take more than the %d MiB that a training has; %s, or raise --max-memory", what, 4*memory>>20, advice)
+}
+
 // Report calls Progress, if there is one.
 func (o *TrainOptions) Report(done float64) {
 	if o.Progress != nil {

@@ -36,7 +36,7 @@ type Source struct {
 	ByCustomer bool
 	// AnyOrder saves the work of ordering the examples by time.
 	AnyOrder bool
-	// Memory bounds the bytes of the examples that wait for their order; 0: no bound.
+	// Memory is learn.TrainOptions.Memory. It bounds the examples that wait for their order, and Pasts; 0: no bound.
 	Memory int
 
 	open *open
@@ -265,7 +265,7 @@ func (s *Source) Pasts(ctx context.Context) (*learn.Pasts, error) {
 			}
 			return f(o)
 		})
-	}, s.impressionTypes())
+	}, s.impressionTypes(), s.Memory)
 	if err == nil {
 		s.pasts.Store(found)
 	}

@@ -68,6 +68,7 @@ func (s *Training) Predictors(ctx context.Context, tenant, id string, o Predicto
 	}
 	now := decision.TimeOf(s.Clock())
 	src := &SampledSource{core.Source{Machine: s.Machine, TenantID: mr.TenantID, Ordinal: mr.Ordinal, ModelID: id, Spec: &spec, Through: s.Machine.History.Applied(), At: now, Absent: s.Absent(), AnyOrder: true}, fraction}
+	src.Memory = int(s.Memory.Limit / memoryPart)
 	if src.ByCustomer, err = learn.HoldsOutCustomers(ctx, &spec, src); err != nil { // or any input that differs among customers seems to predict
 		return PredictorReport{}, err
 	}

@@ -70,6 +70,7 @@ type column struct {
 	always    bool // every row has it
 	level     encode.Level
 	bounds    encode.Bounds
+	ownBins   ownBins
 	at        int // position among the numbers or slots of a row
 	mean      float64
 	deviation float64
@@ -182,8 +183,20 @@ func shuffle(rng *rand.Rand, a []uint32) {
 	}
 }
 
-func newDesign(p *profile, crosses *encode.Crosses, plainSets bool) *design {
-	d := &design{encoder: newEncoder(p, crosses, plainSets), rows: p.rows, fitting: p.rows - p.heldOutRows}
+// bytes returns about the memory of the design matrix and its fit.
+func (e *encoder) bytes(p *profile) int {
+	const perRow, perMember = 48, 16
+	n := p.rows * (perRow + 4*(e.n+e.s+len(e.pairs)))
+	for i := range e.columns {
+		if c := &e.columns[i]; c.set {
+			n += perMember * p.fields[c.name].texts
+		}
+	}
+	return n
+}
+
+func newDesign(p *profile, e encoder) *design {
+	d := &design{encoder: e, rows: p.rows, fitting: p.rows - p.heldOutRows}
 	d.crosses = make([]uint32, d.rows*len(d.pairs))
 	d.levels = make([]encode.Level, len(d.columns))
 	d.numbers = make([]float32, d.rows*d.n)
@@ -220,12 +233,12 @@ func (d *design) row(i int, ex *learn.Example) designRow {
 
 // number stores the number of column k; one that means missing is at the mean, as
 // a missing one.
-func (r *designRow) number(k int, x float64) {
+func (r *designRow) number(k int, given float64) {
 	c := &r.d.columns[k]
-	if x, ok := c.bounds.Take(x); ok {
+	if x, ok := c.bounds.Take(given); ok {
 		x = (x - c.mean) / c.deviation
 		r.numbers[c.at] = float32(x)
-		r.d.levels[k] = c.level.Bin(x)
+		r.d.levels[k] = c.ownBins.level(c.level, &c.bounds, given, x)
 	}
 }
 

@@ -21,7 +21,7 @@ func (d *design) fold(m *model) *table {
 			b.bias -= w * c.mean
 			b.number(c.name, w, c.mean)
 			f := b.field(c.name)
-			f.deviation, f.bounds = c.deviation, c.bounds
+			f.deviation, f.bounds, f.ownBins = c.deviation, c.bounds, c.ownBins
 			slopes, added := d.foldSlopes(m, c)
 			f.slopes = slopes
 			average += w*c.mean + added

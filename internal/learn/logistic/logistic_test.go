@@ -197,7 +197,7 @@ func TestScoreDoesNotAllocate(t *testing.T) {
 
 func FuzzLoad(f *testing.F) {
 	for _, state := range []string{`{}`, documented, `{"bias":1,"weights":{"n":2,"c=a":7,"c=b":1},"means":{"n":10}}`,
-		`{"weights":{"n":2},"crosses":{"offer":true,"weights":{"productHash":0,"n × offer.id=a":1}}}`} {
+		`{"weights":{"n":2},"crosses":{"offer":true,"weights":{"productHash":0,"n × offer.id=a":1,"ownBin=high:n":0}}}`} {
 		f.Add(string(mustNew(f, state).AppendState(nil)))
 	}
 	f.Fuzz(func(t *testing.T, state string) {

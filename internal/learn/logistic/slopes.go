@@ -101,15 +101,18 @@ func (b *builder) addSlope(key string, weight float64) bool {
 	return true
 }
 
+func (t *table) needsSlopesVersion() bool {
+	return slices.ContainsFunc(t.fields, func(f field) bool { return len(f.slopes) > 0 || f.ownBins != ownBins{} })
+}
+
 func (t *table) decodeSlopes(r *wire.Reader) {
-	some := false
 	for i := range t.fields {
 		if f := &t.fields[i]; f.numeric {
 			f.slopes = decodeWeights(r)
-			some = some || f.slopes != nil
+			f.ownBins = ownBins{r.Bool(), r.Bool()}
 		}
 	}
-	if !some {
+	if !t.needsSlopesVersion() {
 		r.Fail("got version %d without slopes", slopesVersion)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -25,12 +26,22 @@ var worlds = []world{
 	{"count", 30_000, 2, 2, func(x []float64) { x[0] = math.Floor(max(1.3*x[0], 0)) }, func(o int, x []float64) float64 { return -1.7 + float64(o)*(1.5*x[0]-2.1) }, 0.5},
 	{"skewed", 20_000, 3, 3, func(x []float64) { x[0] = math.Exp(x[0]) }, func(o int, x []float64) float64 { return -2 + 0.3*float64(o-1)*(x[0]-2) }, 0.6},
 	{"difference", 20_000, 3, 3, func(x []float64) { x[1] = 0.98*x[0] + 0.2*x[1] }, func(o int, x []float64) float64 { return -2 + 4*float64(o-1)*(x[1]-x[0]) }, 0.4},
+	{"firms", 16_000, 2, 2, firms, func(o int, x []float64) float64 { return -1.7 + float64(o)*(-1.8+3.1*min(math.Floor(x[0]/40), 1)) }, 0.5},
 	{"many", 8000, 4, 40, nil, func(o int, x []float64) float64 { return -2.2 + 0.5*x[o] - 0.4*x[4+o] }, 1},
 	{"rare", 40_000, 5, 5, nil, func(o int, x []float64) float64 { return -5.6 + 0.7*x[o] - 0.4*x[(o+1)%5] }, 0.8},
 	{"rare and shared", 40_000, 5, 5, nil, func(o int, x []float64) float64 { return -5.9 + 0.2*float64(o) + 0.7*x[0] }, 1.3}, // the price of "rare"
 	{"shared", 8000, 10, 10, nil, func(o int, x []float64) float64 { return -2.5 + 0.1*float64(o) + 0.7*x[0] }, 1.1},
 	{"small", 1000, 4, 10, nil, func(o int, x []float64) float64 { return -2.5 + 0.2*float64(o) + 0.7*x[0] }, 1.1},
 	{"middle", 20_000, 2, 3, nil, func(o int, x []float64) float64 { return -2 + float64(o)*(1-min(x[0]*x[0], 2)) }, 1.1},
+}
+
+// firms gives 3 % of the customers far more lines than the others.
+func firms(x []float64) {
+	if x[0] > 1.88 {
+		x[0] = math.Round(25 * x[0])
+	} else {
+		x[0] = float64(1 + int(1000*math.Abs(x[0]))%3)
+	}
 }
 
 func (w *world) customer(rng *rand.Rand) []float64 {
@@ -122,11 +133,15 @@ func TestSlopesAgainstTheTruth(t *testing.T) {
 }
 
 func TestSlopesScoreTheSameEverywhere(t *testing.T) {
-	w := &worlds[2]
+	scoresTheSame(t, &worlds[2])
+	scoresTheSame(t, &worlds[3])
+}
+
+func scoresTheSame(t *testing.T, w *world) {
 	view := w.train(t, 1, true)
 	raw, _ := view.json()
 	l, err := New(learn.Spec{}, raw)
-	if err != nil || len(view.slopes) == 0 || string(l.AppendState(nil)) != string(view.append(nil)) {
+	if err != nil || !view.needsSlopesVersion() || string(l.AppendState(nil)) != string(view.append(nil)) {
 		t.Fatalf("the state does not come back with slopes: %v, %s", err, raw)
 	}
 	l.(*learner).ResetInput("A")
@@ -153,5 +168,12 @@ func TestSlopesScoreTheSameEverywhere(t *testing.T) {
 		if allocs := testing.AllocsPerRun(2, func() { reset.Score(req, &other) }); allocs > 0 || other.Score != res.Score {
 			t.Fatalf("after a reset: %v, and %v after a restart; %v allocations", res.Score, other.Score, allocs)
 		}
+	}
+}
+
+func TestFarValuesWithoutCrossesAreNamed(t *testing.T) {
+	trained, err := Train(t.Context(), learn.Spec{Config: []byte(`{"crosses":[]}`)}, worldSource{&worlds[3], 1}, learn.TrainOptions{})
+	if got := fmt.Sprint(trained.Metrics.Warnings); err != nil || !strings.Contains(got, "A is often far") || strings.Contains(got, "B is") {
+		t.Errorf("got %s, %v", got, err)
 	}
 }

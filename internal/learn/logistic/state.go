@@ -96,7 +96,7 @@ func (b *builder) readCrosses(o encode.Object) {
 			b.crosses[bucket] = weights[key]
 		} else if key == string(encode.ProductHash) {
 			b.hash = encode.ProductHash
-		} else if _, product := weights[string(encode.ProductHash)]; !product || !b.addSlope(key, weights[key]) {
+		} else if _, product := weights[string(encode.ProductHash)]; !product || !b.addOwnBin(key) && !b.addSlope(key, weights[key]) {
 			o.Fail("weights."+key, "is no bucket, want 0 to %d", encode.CrossBuckets-1)
 		}
 	}
@@ -157,6 +157,11 @@ func (t *table) crossesJSON() *crossesJSON {
 		for offer, w := range f.slopes {
 			c.Weights[f.name+slopeInfix+offer] = w
 		}
+		for side, own := range f.ownBins {
+			if own {
+				c.Weights[ownBinKeys[side]+f.name] = 0
+			}
+		}
 		if f.deviation != 0 {
 			c.Deviations[f.name] = f.deviation
 		}
@@ -176,7 +181,7 @@ func (t *table) crossedSets() (names []string) {
 
 // The binary state:
 //
-//	byte     version, 2; 3 with crossed sets, which need command.LevelSets; 4 with encode.ProductHash; 5 with slopes too
+//	byte     version, 2; 3 with crossed sets, which need command.LevelSets; 4 with encode.ProductHash; 5 with slopes or ownBins too
 //	float    bias
 //	uvarint  number of fields, each, ascending by name:
 //	  string   name
@@ -197,6 +202,7 @@ func (t *table) crossedSets() (names []string) {
 //	  bool     whether it is a crossed set
 //	from version 5, for each field with a number's weight:
 //	  its slopes by offer, in the form of categories
+//	  bool     twice: ownBins
 const (
 	stateVersion  = 2
 	setsVersion   = 3
@@ -206,7 +212,7 @@ const (
 
 func (t *table) append(b []byte) []byte {
 	version := byte(stateVersion)
-	if len(t.slopes) > 0 {
+	if t.needsSlopesVersion() {
 		version = slopesVersion
 	} else if t.hash == encode.ProductHash {
 		version = hashVersion
@@ -237,7 +243,7 @@ func (t *table) append(b []byte) []byte {
 	}
 	for i := range t.fields {
 		if f := &t.fields[i]; f.numeric && version >= slopesVersion {
-			b = appendWeights(b, f.slopes)
+			b = wire.AppendBool(wire.AppendBool(appendWeights(b, f.slopes), f.ownBins[0]), f.ownBins[1])
 		}
 	}
 	return b

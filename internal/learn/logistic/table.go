@@ -25,9 +25,10 @@ type table struct {
 type field struct {
 	name       string
 	numeric    bool
-	weight     float64       // when numeric
-	mean       float64       // of a missing number, 0 where unknown
-	deviation  float64       // by which a number is binned for crosses, 0 where unknown
+	weight     float64 // when numeric
+	mean       float64 // of a missing number, 0 where unknown
+	deviation  float64 // by which a number is binned for crosses, 0 where unknown
+	ownBins    ownBins
 	bounds     encode.Bounds // of the numbers
 	average    float64       // what the field adds to the log-odds of the average row
 	categories map[string]float64
@@ -260,9 +261,9 @@ func (f *field) levelOf(v *decision.Field) encode.Level {
 	if !f.numeric {
 		return f.level.Category(v)
 	}
-	if x, ok := v.Numeric(); ok && f.deviation > 0 {
-		if x, ok = f.bounds.Take(x); ok {
-			return f.level.Bin((x - f.mean) / f.deviation)
+	if given, ok := v.Numeric(); ok && f.deviation > 0 {
+		if x, ok := f.bounds.Take(given); ok {
+			return f.ownBins.level(f.level, &f.bounds, given, (x-f.mean)/f.deviation)
 		}
 	}
 	return 0

@@ -2,6 +2,7 @@ package logistic
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -94,8 +95,12 @@ func (t *training) read(ctx context.Context, spec *learn.Spec, src learn.Source)
 	if p.rows < learn.MinHoldoutRows || p.heldOutRows == p.rows {
 		p.heldOutRows = 0
 	}
+	e := newEncoder(p, &t.cfg.crosses, t.opts.PlainSets)
+	if err := learn.CheckRows(e.bytes(p), t.opts.Memory, fmt.Sprintf("%d rows of %d inputs", p.rows, len(e.columns)), "list fewer predictors, narrow the model's filter"); err != nil {
+		return err
+	}
 	places := newLayout(p, t.rng)
-	t.d = newDesign(p, &t.cfg.crosses, t.opts.PlainSets)
+	t.d = newDesign(p, e)
 	if !t.opts.OldCrosses {
 		t.d.hash = encode.ProductHash
 	}
@@ -105,6 +110,7 @@ func (t *training) read(ctx context.Context, spec *learn.Spec, src learn.Source)
 			t.warnings = append(append(t.warnings, c.bounds.CodeWarnings(c.name, sample)...), c.bounds.FarWarnings(c.name, sample)...)
 		}
 	}
+	t.findOwnBins(p)
 	// Half a row more of each class keeps the log-odds finite in a part without
 	// positives (Anscombe, On estimating binomial response relations, 1956).
 	t.base = math.Log((float64(p.positives) + 0.5) / (float64(p.rows-p.positives) + 0.5))

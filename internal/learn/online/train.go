@@ -38,7 +38,7 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 		return learn.TrainInOrder(ctx, "online.Train", all, fitting, src, opts)
 	}
 	rare := &learn.RareOffers{Source: src}
-	src, err := learn.ShuffleIfSorted(ctx, examplecache.Remember(rare, examplecache.LimitOf(&opts), all.inputs.Uses))
+	src, err := learn.ShuffleIfSorted(ctx, examplecache.Remember(rare, examplecache.LimitOf(&opts), all.inputs.Uses), opts.Memory)
 	if err != nil {
 		return learn.Trained{}, err
 	}

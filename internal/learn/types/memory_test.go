@@ -55,3 +55,12 @@ func TestATrainingStaysWithinItsMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestRareNumbersMakeNoHugeMatrix(t *testing.T) {
+	src := madeUp(func(i int) decision.Field {
+		return decision.Field{Name: "bought." + strconv.Itoa(i%200), Kind: decision.Number, Num: float64(i % 7)}
+	})
+	if _, err := logistic.Train(t.Context(), learn.Spec{}, src, learn.TrainOptions{Memory: 1 << 20}); err == nil || !strings.Contains(err.Error(), "20000 rows of 201 inputs") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}

@@ -142,6 +142,10 @@ type VariantResult struct {
 	// DegradedWarning says that there is no verdict, and that degraded decisions of this variant or the
 	// champion could explain or hide a difference.
 	DegradedWarning bool `json:"degradedWarning,omitempty"`
+	// Replaced counts the decisions that the champion made for this challenger, as it could not score.
+	Replaced uint64 `json:"replaced,omitempty"`
+	// ReplacedWarning says that they are many, and that it may be better than its rate says.
+	ReplacedWarning bool `json:"replacedWarning,omitempty"`
 	// ExcessWarning says that a verdict is withheld, as its winner is behind with the Excess of both variants.
 	ExcessWarning bool `json:"excessWarning,omitempty"`
 	// RepeatWarning says that a verdict is withheld, as it rests on repeated yeses without a decision id.

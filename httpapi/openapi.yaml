@@ -7313,6 +7313,8 @@ components:
         endpoint: {$ref: "#/components/schemas/EndpointDecisions"}
         repeatWarning: {type: boolean, description: "true if a verdict is withheld, as it rests on repeated yeses without a decisionId"}
         excessWarning: {type: boolean, description: "true if a verdict is withheld, as its winner is behind where the most frequent customers count in full (see `excess`); absent otherwise"}
+        replaced: {type: integer, format: int64, description: "decisions that the champion made for this challenger, as it was paused, archived or faulted. Those of customers who were assigned are among its samples; absent if 0"}
+        replacedWarning: {type: boolean, description: "true if `replaced` is over 10 % of the samples, and the challenger is not shown to be worse. It may be better than its rate says; absent otherwise"}
         degradedWarning: {type: boolean, description: "true if there is no verdict, and 1 % or more of the samples of this variant and the champion may be of degraded decisions. These could explain or hide a difference; absent otherwise"}
         sharedLearning: {type: string, description: "a warning with its remedy, if this variant is a thompson_bandit or epsilon_greedy that also learns from a variant that can choose by customer, or a contextual_bandit that learns from an external_endpoint, or a bandit that teaches one that explores less. It may look worse than it is alone, so autoPromote promotes no other variant; absent otherwise"}
         sharedLearningWarning: {type: boolean, description: "true if this challenger's comparison with the champion, by rate or value, goes against a variant with `sharedLearning`. `anytime` is unchanged; absent otherwise"}

@@ -176,6 +176,9 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 	}
 	var samples, open, excess uint64
 	for _, v := range r.Variants {
+		if v.ReplacedWarning {
+			fmt.Fprintf(w, "\nreplaced     %s: the champion made %d of its decisions, so its rate is too close to the champion's\n", v.Variant, v.Replaced)
+		}
 		if e := v.Endpoint; e != nil && e.Degraded > 0 {
 			fmt.Fprintf(w, "\ndegraded     %s: %d of %d decisions (%.1f %%) had the fallback or a clamped score, so DIFFERENCE is wider; the log says why\n",
 				v.Variant, e.Degraded, e.Decisions, 100*float64(e.Degraded)/float64(e.Decisions))

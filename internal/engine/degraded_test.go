@@ -12,6 +12,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/monitoring"
+	"github.com/praetor-engine/praetor/internal/experiment"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
@@ -129,5 +130,22 @@ func TestTheCountsOfFallbacksAreReplicated(t *testing.T) {
 	n.alter(x.ID, `{"holdoutPercent":0,"trafficSplit":{"championPct":40},"challengers":[{"modelId":"`+challenger.ID+`","trafficPct":60}]}`)
 	if got := n.shownOfChampion(x); strings.Contains(got, "endpoint") {
 		t.Errorf("after a change of the split got %s, want no counts", got)
+	}
+}
+
+func TestDecisionsForAPausedChallengerAreCounted(t *testing.T) {
+	t.Parallel()
+	n, champion, challenger := externalRivals(t, `down`)
+	x, req := n.won(champion, challenger, ""), scoring.Request{Family: "f", Offers: named("a", "b")}
+	n.rankForAll(x, req)
+	if _, _, err := n.Registry.UpdateModel(n.ctx, n.w(), challenger.ID, catalogue.ModelFields{Status: new(decision.StatusPaused)}); err != nil {
+		t.Fatal(err)
+	}
+	for i, level := range []uint8{experiment.LevelReplaced - 1, experiment.LevelReplaced} {
+		n.applyAtLevel(level)
+		want := i * (20 - n.rankForAll(x, req))
+		if v := n.results(x.ID).Variants; v[0].Replaced != 0 || v[1].Replaced != uint64(want) {
+			t.Errorf("level %d: got %d and %d, want 0 and %d", level, v[0].Replaced, v[1].Replaced, want)
+		}
 	}
 }

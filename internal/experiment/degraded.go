@@ -13,28 +13,31 @@ import (
 type Decisions struct {
 	All      uint64 `json:"all"`
 	Degraded uint64 `json:"degraded"`
+	// Replaced are those that the champion made, as the variant's model could not score. It counts for any model, and not in All.
+	Replaced uint64 `json:"replaced,omitempty" since:"27"`
 }
 
 // Plus returns the sums.
 func (d Decisions) Plus(o Decisions) Decisions {
-	return Decisions{d.All + o.All, d.Degraded + o.Degraded}
+	return Decisions{d.All + o.All, d.Degraded + o.Degraded, d.Replaced + o.Replaced}
 }
 
 // DecisionCounters have the decisions that a node has not replicated yet, of each variant of a plan.
 // Any goroutine may use them.
-type DecisionCounters []struct{ all, degraded atomic.Uint64 }
+type DecisionCounters []struct{ all, degraded, replaced atomic.Uint64 }
 
 // Add counts decisions of the variant at a place.
 func (c DecisionCounters) Add(variant int, d Decisions) {
 	c[variant].all.Add(d.All)
 	c[variant].degraded.Add(d.Degraded)
+	c[variant].replaced.Add(d.Replaced)
 }
 
 // Take empties the counters and returns what they had, nil if that is nothing.
 func (c DecisionCounters) Take() (taken []Decisions) {
 	for i := range c {
 		// In the reverse order of Add, so that no decision is taken as degraded before it is taken at all.
-		if d := (Decisions{Degraded: c[i].degraded.Swap(0), All: c[i].all.Swap(0)}); d != (Decisions{}) {
+		if d := (Decisions{Degraded: c[i].degraded.Swap(0), All: c[i].all.Swap(0), Replaced: c[i].replaced.Swap(0)}); d != (Decisions{}) {
 			if taken == nil {
 				taken = make([]Decisions, len(c))
 			}
@@ -43,6 +46,13 @@ func (c DecisionCounters) Take() (taken []Decisions) {
 	}
 	return taken
 }
+
+// LevelReplaced is the level of the log from which Decisions.Replaced is counted.
+const LevelReplaced = 27
+
+// replacedShare is the share of a variant's samples from which replaced decisions put its rate in doubt.
+// They move it towards the champion's, so a verdict against the champion holds.
+const replacedShare = 0.1
 
 // warnedShare is the share of degraded samples from which a comparison without a verdict names them.
 const warnedShare = 0.01
@@ -79,6 +89,7 @@ func (r *Results) degradedShares(v *VariantResult) (share float64, champion *Var
 func (r *Results) allowForDegraded() {
 	for i := range r.Variants {
 		v := &r.Variants[i]
+		v.ReplacedWarning = float64(v.Replaced) > replacedShare*float64(v.Samples) && v.Anytime.Upper > 0
 		share, champion := r.degradedShares(v)
 		if share == 0 || v == champion {
 			continue

@@ -81,12 +81,12 @@ func TestWhatDegradedDecisionsHoldBack(t *testing.T) {
 		champion      Count
 		held, verdict string
 	}{
-		"one in a million":      {Count{Positives: 470_000, Decisions: Decisions{million, 1}}, "", "better"},
-		"a part of the 5 %":     {Count{Positives: 470_000, Decisions: Decisions{million, 30_000}}, "degraded", "better"},
-		"all of the difference": {Count{Positives: 470_000, Decisions: Decisions{million, 60_000}}, "degraded", "degraded decisions put it in doubt"},
-		"few samples of many":   {Count{Positives: 400_000, Decisions: Decisions{7 * million, 200_000}}, "", "better"},
-		"most decisions wait":   {Count{Positives: 400_000, Open: 1, Decisions: Decisions{7 * million, 200_000}}, "degraded", "degraded decisions put it in doubt"},
-		"few, and equal rates":  {Count{Positives: 500_000, Decisions: Decisions{million, 100}}, "undecided", "no difference yet"},
+		"one in a million":      {Count{Positives: 470_000, Decisions: Decisions{All: million, Degraded: 1}}, "", "better"},
+		"a part of the 5 %":     {Count{Positives: 470_000, Decisions: Decisions{All: million, Degraded: 30_000}}, "degraded", "better"},
+		"all of the difference": {Count{Positives: 470_000, Decisions: Decisions{All: million, Degraded: 60_000}}, "degraded", "degraded decisions put it in doubt"},
+		"few samples of many":   {Count{Positives: 400_000, Decisions: Decisions{All: 7 * million, Degraded: 200_000}}, "", "better"},
+		"most decisions wait":   {Count{Positives: 400_000, Open: 1, Decisions: Decisions{All: 7 * million, Degraded: 200_000}}, "degraded", "degraded decisions put it in doubt"},
+		"few, and equal rates":  {Count{Positives: 500_000, Decisions: Decisions{All: million, Degraded: 100}}, "undecided", "no difference yet"},
 	} {
 		c.champion.Samples = million
 		r := plan.Evaluate([]Count{{}, c.champion, {Samples: million, Positives: 500_000}})
@@ -97,6 +97,29 @@ func TestWhatDegradedDecisionsHoldBack(t *testing.T) {
 		}
 		if held != c.held || v.Verdict() != c.verdict {
 			t.Errorf("%s: got %q, held back by %q, want %q and %q", name, v.Verdict(), held, c.verdict, c.held)
+		}
+	}
+}
+
+func TestAReplacedChallengerHoldsTheOthersBack(t *testing.T) {
+	d, err := Read([]byte(`{"key":"e","name":"e","status":"active","championModelId":"old","trafficSplit":{"championPct":34},
+		"challengers":[{"modelId":"paused","trafficPct":33},{"modelId":"second","trafficPct":33}],"autoPromote":true,"promoteAfterDays":0}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		replaced, positives uint64
+		promoted            string
+	}{{0, 750, "second"}, {100, 750, "second"}, {3750, 750, ""}, {3750, 300, "second"}, {3750, 1500, "paused"}} {
+		r := NewPlan(&d, func(id string) string { return id }).Evaluate([]Count{
+			{}, {Samples: 5000, Positives: 500}, {Samples: 5000, Positives: c.positives, Decisions: Decisions{Replaced: c.replaced}}, {Samples: 5000, Positives: 1000},
+		})
+		got := ""
+		if v := d.Promote(&r, PromotionInput{StartedAt: 1, Now: 30 * dayMillis}); v != nil {
+			got = v.Variant
+		}
+		if got != c.promoted {
+			t.Errorf("%+v: promoted %q", c, got)
 		}
 	}
 }

@@ -79,6 +79,11 @@ func (d *Definition) holds(r *Results, v *VariantResult, s *PromotionInput) (h h
 	if r.SRM.Warning {
 		h = h.and("split", "the customers are not divided as planned; find the cause, then start a new experiment")
 	}
+	for other := range d.candidates(r) {
+		if other != v && other.ReplacedWarning {
+			h = h.and("other_challenger", "the champion often answered for %s, which may be better than it seems; start a new experiment, or promote one yourself", other.Variant)
+		}
+	}
 	h = learningHolds(h, r, v)
 	if h = d.aucHolds(verdictHolds(h, r, v), v, s); len(h) > 0 || v.Value == nil {
 		return h

@@ -198,7 +198,7 @@ func either(a, b Anytime) Anytime {
 func (c Count) against(base Count, level float64) VariantResult {
 	r := VariantResult{
 		Samples: c.Samples, Positives: c.Positives, Open: c.Open, Excess: c.Excess, Rate: rate(c), InsufficientData: c.Samples < MinSamples,
-		Uplift: rate(c) - rate(base), DesignEffect: c.effect(), Anytime: c.anytime(base, level), Endpoint: c.Decisions.shown(),
+		Uplift: rate(c) - rate(base), DesignEffect: c.effect(), Anytime: c.anytime(base, level), Endpoint: c.Decisions.shown(), Replaced: c.Decisions.Replaced,
 	}
 	r.CILower, r.CIUpper = c.interval()
 	r.UpliftLower, r.UpliftUpper = c.upliftInterval(base)

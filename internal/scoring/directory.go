@@ -64,7 +64,7 @@ type Experiment struct {
 	Shadow *ShadowStats
 	Seen   *experiment.Seen // customers whom the other nodes know as assigned, by any split
 	Fresh  experiment.Fresh // those they do not know yet, by this split
-	// Decisions are those of models with endpoints that the other nodes do not know yet.
+	// Decisions are the counts that the other nodes do not know yet.
 	Decisions experiment.DecisionCounters
 }
 
@@ -121,6 +121,9 @@ func (s *Service) find(req *Request, a *Answer) error {
 // variant if that has the model. The request may name the model: a client may ask for the assignment first.
 func (s *Service) countDecision(req *Request, a *Answer, degraded bool) {
 	t := &a.target
+	if x := t.running; x != nil && a.ExperimentID == "" && req.CustomerID != "" { // the champion answered for a challenger
+		x.Decisions.Add(x.Plan.Assign(req.CustomerID, int64(req.At)).Index, experiment.Decisions{Replaced: 1})
+	}
 	if !t.external() {
 		return
 	}

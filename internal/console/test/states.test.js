@@ -333,6 +333,13 @@ state("a test names the decisions that an endpoint did not make", async ({ page,
   assert.doesNotMatch(text, /Make New the champion/);
 });
 
+state("a test says that a challenger was paused", async ({ page, api, says }) => {
+  const { id } = await experiment(api, { Old: 10, New: 11 }, 300), json = await api("GET", `v1/experiments/${id}/results?by=day`);
+  Object.assign(json.variants[1], { replaced: 250, replacedWarning: true });
+  await page.route(`**/${id}/results*`, (r) => r.fulfill({ json }));
+  await says(`tests/${id}`, /Not decided: New could not answer/, /in 250 decisions/);
+});
+
 state("a young test waits for slow yeses", async ({ page, api, says }) => {
   const { id } = await experiment(api, { Old: 10, New: 40 }, 300), json = await api("GET", `v1/experiments/${id}/results?by=day`);
   Object.assign(json.variants[1], { earlyUntil: "2030-01-01T00:00:00.000Z", anytime: { lower: -0.1, upper: 0.7, pValue: 1, conclusive: false } });

@@ -542,3 +542,11 @@ test("an offer does not win because a robot sees a better one", () => {
   all.data.find((o) => o.offerId === "A").designEffect = 1500;
   assert.equal(leader(all, report(2)).rival.offerId, "A");
 });
+
+test("no offer stands out next to a new one that is twice as good", () => {
+  const random = generator(54), rates = { silver: 0.14, tin: 0.05, lead: 0.05 };
+  const named = (gold) => Array.from({ length: 10 }, () =>
+    shown(tenant(random, (id, ago) => ({ web: id === "gold" ? [ago < 6 ? 100 : 0, gold] : [100, rates[id]] }), ["gold", ...Object.keys(rates)])).named).filter((id) => id === "silver").length;
+  assert.equal(named(0.3), 0);
+  assert.ok(named(0.05) >= 8);
+});

@@ -285,6 +285,9 @@ func (r *Reporter) reportOf(ctx context.Context, x *machine.Experiment) {
 	if r.Level() >= command.LevelDegraded {
 		decisions = x.Decisions.Take()
 	}
+	for i := 0; i < len(decisions) && r.Level() < experiment.LevelReplaced; i++ {
+		decisions[i].Replaced = 0
+	}
 	if x.Fresh.Empty() && decisions == nil {
 		return
 	}

@@ -494,7 +494,9 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
   const didBetter = (o: T) => before(o).some((of, i) => beats(of) && !behind(of, before(winner)[i]));
   // A robot that never says yes puts an offer behind, and lowers the average too.
   const hidden = (o: T) => crowdedOut(o) && o.designEffect! > 3 * (winner.designEffect ?? 1) && interval(o, z)[1] > share(winner);
-  const rival = ranked.find((o) => o !== winner && (hidden(o) || (doubted(o) ? ahead(o) || beats(o) || didBetter(o) : (ahead(o) && o.positives >= winner.positives) || elsewhere(o))));
+  // New offers are ranked only among themselves.
+  const newer = (o: T) => age(o, all) !== age(winner, all) && behind(winner, o);
+  const rival = ranked.find((o) => o !== winner && (hidden(o) || newer(o) || (doubted(o) ? ahead(o) || beats(o) || didBetter(o) : (ahead(o) && o.positives >= winner.positives) || elsewhere(o))));
   if (rival) return { rival };
   // Doubts and outages move an offer's share by some factor. All offers may have them, so the winner's are taken out as well.
   const corrections = [

@@ -159,6 +159,14 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   const others = (vs: any[]): string => vs.map((v) => ` ${name(v)} ${disagreement(v)}.`).join("") + (lost.length ? ` ${are(lost)} worse than the champion.` : "");
   const allLost = lost.length > 0 && lost.length === challengers.length;
   const turned = challengers.filter((v: any) => v.daysWarning);
+  const replaced = challengers.filter((v: any) => v.replacedWarning && v !== won);
+  if (replaced.length) {
+    return {
+      answer: `Not decided: ${list(replaced.map(name))} could not answer for some time`, decided: false, broken: isOpen(e), harmful: lost.length > 0,
+      text: `The champion answered instead in ${list(replaced.map((v: any) => num(v.replaced)))} decisions, as during a pause. That hides a difference.` +
+        `${won ? ` ${name(won)} is better than the champion, but may not be the best.` : ""}${others(mixed)} Start a new test.`,
+    };
+  }
   const richer = won && mixed.find((v: any) => direction(v.value.anytime) > 0 && v.value.mean > won.value.mean);
   if (richer) {
     return {
@@ -176,6 +184,7 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
       text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.` + earned([won]) +
+        (won.replacedWarning ? " Its lead may be larger: the champion often answered for it." : "") +
         (also.length ? ` ${are(also)} better than the champion too (${also.map(figures).join("; ")}); the test does not say which of them is best.` : "") + others(mixed) +
         challengers.filter((v: any) => !v.anytime.conclusive && v.rate > won.rate).map((v: any) => ` ${name(v)} has more, ${pct(v.rate)}, but is not decided.`).join("") +
         (doubted.length ? ` Late answers could change the result of ${list(doubted.map(name))}.` : "") +

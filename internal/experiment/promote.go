@@ -82,6 +82,8 @@ func (d *Definition) holds(r *Results, v *VariantResult, s *PromotionInput) (h h
 	for other := range d.candidates(r) {
 		if other != v && other.ReplacedWarning {
 			h = h.and("other_challenger", "the champion often answered for %s, which may be better than it seems; start a new experiment, or promote one yourself", other.Variant)
+		} else if v.ReplacedWarning && merit(other) > merit(v) {
+			h = h.and("other_challenger", "%s is ahead, but the champion often answered for this one; start a new experiment, or promote one yourself", other.Variant)
 		}
 	}
 	h = learningHolds(h, r, v)

@@ -186,7 +186,7 @@ func TestFlagsInBulk(t *testing.T) {
 	a.must(200, patch, "/api/v2/optimizations/"+second.ID, a.editor, `{"public_serve":true,"allowed_origins":["https://shop.example"]}`)
 	for _, path := range []string{prefixOFREP, prefixOFREP + "/" + second.ID} {
 		r := a.do("OPTIONS", path, "", "", shop, "Access-Control-Request-Method: POST")
-		if r.status != 204 || !strings.Contains(r.header.Get("Access-Control-Allow-Headers"), "If-None-Match") {
+		if r.status != 204 || !strings.Contains(r.header.Get("Access-Control-Allow-Headers"), "If-None-Match, Sentry-Trace") {
 			t.Errorf("preflight of %s: %d, %v", path, r.status, r.header)
 		}
 	}

@@ -45,7 +45,7 @@ func (s *Server) preflight(ctx *fasthttp.RequestCtx) bool {
 	a := &ctx.Response.Header
 	a.Set("Access-Control-Allow-Origin", origin)
 	a.Set("Access-Control-Allow-Methods", fasthttp.MethodPost)
-	a.Set("Access-Control-Allow-Headers", "Content-Type, Idempotency-Key, If-None-Match, Traceparent, X-Min-Index, X-Request-Id")
+	a.Set("Access-Control-Allow-Headers", "Baggage, Content-Type, Idempotency-Key, If-None-Match, Sentry-Trace, Traceparent, Tracestate, X-Min-Index, X-Request-Id")
 	a.Set("Access-Control-Max-Age", "600")
 	a.Set("Vary", "Origin")
 	ctx.SetStatusCode(fasthttp.StatusNoContent)

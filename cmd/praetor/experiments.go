@@ -137,7 +137,7 @@ func (c *experimentsResults) Run(ctx limited, env *environment, engine *client.C
 }
 
 func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) error {
-	fmt.Fprintf(w, "%s, %s since %s\n\n", x.Key, r.Status, moment(r.StartedAt))
+	fmt.Fprintf(w, "%s, %s, started %s\n\n", x.Key, r.Status, moment(r.StartedAt))
 	rows := make([][]string, len(r.Variants))
 	titles := []string{"VARIANT", "SAMPLES", "POSITIVES", "RATE", "95 %", "UPLIFT", "DIFFERENCE", "VERDICT", "MEAN VALUE", "DIFFERENCE"}
 	columns := len(titles) - 2 // without values

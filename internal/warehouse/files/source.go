@@ -229,7 +229,7 @@ func (s *Source) find(f *File) (*os.File, int64, error) {
 	case former != 0 && decision.TimeOf(info.ModTime()) <= former:
 		err = fs.ErrNotExist
 	case !info.Mode().IsRegular():
-		err = errors.New("not a regular file")
+		err = errNoFile
 	}
 	if err != nil {
 		return nil, 0, errors.Join(s.notFound(f, err), file.Close())
@@ -246,10 +246,14 @@ func (s *Source) notFound(f *File, err error) error {
 	return unreadable(f, err)
 }
 
+var errNoFile = errors.New("not a regular file")
+
 func unreadable(f *File, err error) error {
 	msg := "%s cannot be read on this node"
 	if errors.Is(err, fs.ErrNotExist) {
 		msg = "%s does not exist on this node"
+	} else if errors.Is(err, errNoFile) {
+		msg += ": it must be one file, not a folder"
 	}
 	return warehouse.Fault(warehouse.ReasonSetup, err, msg, what(f))
 }

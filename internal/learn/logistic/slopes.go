@@ -64,6 +64,11 @@ type slope struct {
 	weight float64
 }
 
+// addTo keeps what a field adds finite: infinities of two fields could add up to NaN.
+func (s slope) addTo(sum, centred float64) float64 {
+	return encode.Finite(sum + encode.Finite(s.weight*centred))
+}
+
 func slopesByOffer(fields []field) map[encode.Level][]slope {
 	all := make(map[encode.Level][]slope)
 	for k := range fields {

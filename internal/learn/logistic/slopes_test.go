@@ -177,3 +177,17 @@ func TestFarValuesWithoutCrossesAreNamed(t *testing.T) {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
+
+func TestHugeNumbersWithSlopesHaveAScore(t *testing.T) {
+	l, err := New(learn.Spec{}, []byte(`{"weights":{"A":1,"B":1},"crosses":{"offer":true,"weights":{"productHash":0,"A × offer.id=o0":1,"B × offer.id=o0":1}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	view, row := l.(*learner).table, worldRow(0, []float64{1e308, -1e308})
+	var res learn.Result
+	view.Score(&learn.Request{Row: row}, &res)
+	parts, _ := view.Share(row[:2], nil)
+	if shared := view.ScoreShared(parts, row[2:]); res.Score != 0.5 || shared != 0.5 {
+		t.Errorf("got %v, and %v in a ranking, want 0.5", res.Score, shared)
+	}
+}

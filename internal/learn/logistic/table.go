@@ -58,7 +58,7 @@ func (t *table) Score(req *learn.Request, res *learn.Result) {
 			c = t.addMembers(c, offer, f, values)
 		}
 		for ; len(slopes) > 0 && slopes[0].field == k; slopes = slopes[1:] {
-			c += encode.Finite(slopes[0].weight * f.centred(values))
+			c = slopes[0].addTo(c, f.centred(values))
 		}
 		z += c
 		if req.Explain && (values != nil || c != f.average) {
@@ -153,7 +153,7 @@ func (t *table) ScoreShared(parts []learn.Part, over decision.Row) float64 {
 			p.Sum += t.cross(offer, encode.Level(p.Level))
 		}
 		for ; len(slopes) > 0 && slopes[0].field == k; slopes = slopes[1:] {
-			p.Sum += encode.Finite(slopes[0].weight * p.Centred)
+			p.Sum = slopes[0].addTo(p.Sum, p.Centred)
 		}
 		z += p.Sum
 	}

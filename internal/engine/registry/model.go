@@ -128,25 +128,39 @@ func configuring(w *core.Write, kind command.Kind, f *catalogue.ModelFields) *co
 	return h
 }
 
+// weightsLevel is the level that the keys of crosses.weights need. It only rises: encoding/json also
+// gives it a later "Weights", which the learner ignores.
+type weightsLevel uint8
+
+func (l *weightsLevel) UnmarshalJSON(raw []byte) error {
+	var weights map[string]json.RawMessage
+	_ = json.Unmarshal(raw, &weights) // what is no object has none
+	for key := range weights {
+		if strings.Contains(key, "=") {
+			*l = max(*l, command.LevelSlopes)
+		} else if key == "productHash" {
+			*l = max(*l, command.LevelCrossHash)
+		}
+	}
+	return nil
+}
+
 // levelOf returns the level of the builds that read all of a state.
 func levelOf(state json.RawMessage) uint8 {
 	type offer struct{ FirstTerms *struct{} }
 	var s struct {
 		Crosses struct {
-			Sets        json.RawMessage            // of a logistic regression
-			Weights     map[string]json.RawMessage // the same
-			ProductHash json.RawMessage            // of an online learner
+			Sets        json.RawMessage // of a logistic regression
+			Weights     weightsLevel    // the same
+			ProductHash json.RawMessage // of an online learner
 		}
 		Offers []offer // of a contextual bandit
 	}
 	_ = json.Unmarshal(state, &s) // what is no object has none
-	for key := range s.Crosses.Weights {
-		if strings.Contains(key, "=") {
-			return command.LevelSlopes
-		}
-	}
 	switch {
-	case s.Crosses.ProductHash != nil, s.Crosses.Weights["productHash"] != nil:
+	case s.Crosses.Weights != 0:
+		return uint8(s.Crosses.Weights)
+	case s.Crosses.ProductHash != nil:
 		return command.LevelCrossHash
 	case slices.ContainsFunc(s.Offers, func(o offer) bool { return o.FirstTerms != nil }):
 		return command.LevelTerms

@@ -39,6 +39,20 @@ func (m *model) offerOf(d *design, i int) int {
 	return max(int(d.slots[i*d.s+m.offers.at])-m.offers.first, -1)
 }
 
+// dropConstantSlopes moves a slope into its offer's weight if the offer had only one value of the number, as of
+// its price. That slope has learned the offer's rate, and says nothing of another price.
+func (m *model) dropConstantSlopes(d *design) {
+	for _, b := range m.blocks(d)[1:] {
+		for j := 0; j < d.n && len(b.rows) > 0; j++ {
+			x := d.numbers[b.rows[0]*d.n+j]
+			if !slices.ContainsFunc(b.rows, func(i int) bool { return d.numbers[i*d.n+j] != x }) {
+				m.w[b.bias] += m.w[b.weights+j] * float64(x)
+				m.w[b.weights+j] = 0
+			}
+		}
+	}
+}
+
 // foldSlopes returns the slopes of a column of numbers by offer, and what they add to the average row.
 func (d *design) foldSlopes(m *model, c *column) (slopes map[string]float64, average float64) {
 	if m.offers == nil {

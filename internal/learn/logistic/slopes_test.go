@@ -191,3 +191,35 @@ func TestHugeNumbersWithSlopesHaveAScore(t *testing.T) {
 		t.Errorf("got %v, and %v in a ranking, want 0.5", res.Score, shared)
 	}
 }
+
+// priced gives each offer a fixed price.
+type priced struct{ learn.Source }
+
+func (p priced) Scan(ctx context.Context, f func(*learn.Example) error) error {
+	return p.Source.Scan(ctx, func(ex *learn.Example) error {
+		ex.Row = append(ex.Row, decision.Field{Name: "offer.price", Kind: decision.Number, Num: float64(ex.OfferID[1])})
+		return f(ex)
+	})
+}
+
+func TestAFixedPriceHasNoSlope(t *testing.T) {
+	src := priced{worldSource{&worlds[0], 1}}
+	trained, err := Train(t.Context(), learn.Spec{}, src, learn.TrainOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	view, _ := decodeState(string(trained.State))
+	if raw, _ := view.json(); len(view.slopes) == 0 || strings.Contains(string(raw), "price"+slopeInfix) {
+		t.Errorf("got %s, want slopes, but not of the price", raw)
+	}
+	var res learn.Result
+	off := 0.0
+	_ = src.Scan(t.Context(), func(ex *learn.Example) error {
+		view.Score(&learn.Request{Row: ex.Row}, &res)
+		off += (res.Score - ex.Label()) / float64(trained.SampleCount)
+		return nil
+	})
+	if math.Abs(off) > 0.005 {
+		t.Errorf("the mean score is off by %.4f", off)
+	}
+}

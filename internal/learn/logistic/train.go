@@ -165,6 +165,7 @@ func (t *training) fit(ctx context.Context) (metrics learn.Metrics, err error) {
 	m, sloped, err := t.fitWith(ctx, offers, &learn.TrainOptions{})
 	gain := (metrics.LogLoss - sloped.LogLoss) * float64(heldOut)
 	if err == nil && (gain > leastGain || gain > -chanceLoss && t.m.firstLoss-m.firstLoss > chanceLoss) {
+		m.dropConstantSlopes(t.d)
 		t.m, metrics = m, sloped
 	}
 	return metrics, err

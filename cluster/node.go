@@ -180,7 +180,7 @@ func (n *Node) Snapshot(ctx context.Context) error {
 		return fmt.Errorf("take a snapshot: %w", err)
 	}
 	err := n.await(ctx, "take a snapshot", func() raft.Future { return n.raft.Snapshot() })
-	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
+	if errors.Is(err, raft.ErrNothingNewToSnapshot) && !n.dir.LacksSnapshot() {
 		return nil
 	}
 	return err

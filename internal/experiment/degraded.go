@@ -52,7 +52,10 @@ const LevelReplaced = 27
 
 // replacedShare is the share of a variant's samples from which replaced decisions put its rate in doubt.
 // They move it towards the champion's, so a verdict against the champion holds.
-const replacedShare = 0.1
+const (
+	replacedShare = 0.1
+	leastSamples  = 300 // a young experiment outgrows a few
+)
 
 // warnedShare is the share of degraded samples from which a comparison without a verdict names them.
 const warnedShare = 0.01
@@ -89,7 +92,7 @@ func (r *Results) degradedShares(v *VariantResult) (share float64, champion *Var
 func (r *Results) allowForDegraded() {
 	for i := range r.Variants {
 		v := &r.Variants[i]
-		v.ReplacedWarning = float64(v.Replaced) > replacedShare*float64(v.Samples) && v.Anytime.Upper > 0
+		v.ReplacedWarning = float64(v.Replaced) > replacedShare*float64(max(v.Samples+v.Open, leastSamples)) && v.Anytime.Upper > 0
 		share, champion := r.degradedShares(v)
 		if share == 0 || v == champion {
 			continue

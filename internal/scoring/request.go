@@ -29,7 +29,7 @@ type Request struct {
 	// DryRun leaves no trace: the decision has no id, is not counted, logged or
 	// remembered, and assigns nobody.
 	DryRun bool
-	// MustChoose makes Score do nothing if the model has no arm to choose. Answer.Chosen is −1 then.
+	// MustChoose makes Score end before it scores if the model has no arm to choose. Answer.Chosen is −1 then.
 	MustChoose bool
 	// Key is the same in all tries of a ranking, and gives its decision an id unless DecisionID does.
 	Key Key

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -287,6 +288,9 @@ func (r *Reporter) reportOf(ctx context.Context, x *machine.Experiment) {
 	}
 	for i := 0; i < len(decisions) && r.Level() < experiment.LevelReplaced; i++ {
 		decisions[i].Replaced = 0
+	}
+	if !slices.ContainsFunc(decisions, func(d experiment.Decisions) bool { return d != experiment.Decisions{} }) {
+		decisions = nil
 	}
 	if x.Fresh.Empty() && decisions == nil {
 		return

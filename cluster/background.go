@@ -110,7 +110,7 @@ func (n *Node) housekeep() {
 			}
 		case <-tick.C:
 			if n.raiseHighWater(); n.dir.LacksSnapshot() {
-				n.log.Error().Msg("the snapshots were deleted, and this node could not start; it takes a new one")
+				n.log.Error().Msg("the newest snapshot is missing or lacks files, and this node may not start again; it takes a new one")
 				n.snapshotNow()
 			}
 		case <-n.stop:

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/praetor-engine/praetor/cluster/datadir"
 	"github.com/praetor-engine/praetor/cluster/logentry"
 	"github.com/praetor-engine/praetor/cluster/members"
 	"github.com/praetor-engine/praetor/cluster/nodeport"
@@ -156,6 +157,9 @@ func (n *Node) addNonvoter(ctx context.Context, p Peer) error {
 	return n.change(ctx, "change the address of "+p.ID, func() raft.Future { return n.raft.AddNonvoter(id, address, seen, n.cfg.WriteTimeout) })
 }
 
+// twoProcesses begins the refusal of a copy. The copy knows it by these words, also from an older build.
+const twoProcesses = "two processes run as node"
+
 // checkMove refuses another address for a member when one process answers there and another one
 // still answers at the address before: a machine was copied with its data. Each copy would get a
 // part of the log, and the leader would count both as one voter.
@@ -173,7 +177,7 @@ func (n *Node) checkMove(ctx context.Context, id, from, to string) error {
 	if !copied {
 		return nil
 	}
-	return decision.Errorf(decision.KindConflict, "two processes run as node %s with the same data, at %s and %s: stop the copy, empty its data directory, and give it an id of its own", id, from, to)
+	return decision.Errorf(decision.KindConflict, twoProcesses+" %s with the same data, at %s and %s: stop the copy, empty its data directory, and give it an id of its own", id, from, to)
 }
 
 // refuseCopy stops this node if another process answers as this node at the address that this
@@ -511,6 +515,10 @@ func (n *Node) askToJoin(ctx context.Context, voter bool) {
 	for _, address := range addresses {
 		err := n.askMember(ctx, address, j)
 		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if strings.Contains(reason(err), twoProcesses) { // to ask again would succeed at the other's next restart
+			n.fail(datadir.RememberCopy(n.cfg.DataDir, err))
 			return
 		}
 		why = append(why, reason(err))

@@ -3,8 +3,10 @@ package cluster
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 // copyOf returns the configuration of a running node with a copy of its data directory.
@@ -165,8 +167,14 @@ func TestAMovedDirectoryTakesNoWrites(t *testing.T) {
 
 func TestDeletedSnapshotsAreTakenAgain(t *testing.T) {
 	t.Parallel()
+	for _, pattern := range []string{"", "/*/*", "/*/cluster*"} {
+		deleteOfSnapshots(t, pattern)
+	}
+}
+
+func deleteOfSnapshots(t *testing.T, pattern string) {
 	cfg := testConfig(t)
-	cfg.SnapshotEntries, cfg.TrailingEntries = 8, 16
+	cfg.SnapshotEntries, cfg.TrailingEntries, cfg.SnapshotInterval = 8, 16, time.Hour
 	n := open(t, cfg, &counter{})
 	ready(t, n)
 	for range 3 {
@@ -179,7 +187,13 @@ func TestDeletedSnapshotsAreTakenAgain(t *testing.T) {
 	if first, _ := n.dir.Log.FirstIndex(); before || first == 1 {
 		t.Fatalf("the log begins at %d, and lacks a snapshot: %v", first, before)
 	}
-	must(t, os.Rename(cfg.DataDir+"/snapshots", t.TempDir()+"/away"))
+	paths, _ := filepath.Glob(cfg.DataDir + "/snapshots" + pattern)
+	if len(paths) == 0 {
+		t.Fatalf("nothing matches %q", pattern)
+	}
+	for _, path := range paths {
+		must(t, os.RemoveAll(path))
+	}
 	must(t, n.Close(t.Context()))
 	ready(t, open(t, cfg, &counter{}))
 }

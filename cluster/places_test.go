@@ -86,7 +86,11 @@ func testCopyIsRefused(t *testing.T, leads bool) {
 	var log logBuffer
 	second, err := Open(cfg, &counter{}, zerologOf(&log))
 	must(t, err)
-	defer shut(t, second)
+	eventually(t, "the copy to stop", func() bool { return second.Err() != nil })
+	shut(t, second)
+	if _, err := Open(cfg, &counter{}, zerologOf(&log)); err == nil || !strings.Contains(err.Error(), "refused-copy") {
+		t.Fatalf("its next start: got %v, want it refused", err)
+	}
 	eventually(t, "the reason in the log of the copy", func() bool { return log.contains("two processes run as node " + cfg.NodeID) })
 	if s, _ := c.nodes[lead].server(cfg.NodeID); string(s.Address) != c.cfgs[i].Listen {
 		t.Errorf("the log has %s for %s, want the original at %s", s.Address, cfg.NodeID, c.cfgs[i].Listen)

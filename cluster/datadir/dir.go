@@ -21,6 +21,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/rs/zerolog"
 
@@ -39,11 +40,13 @@ import (
 //	raft.db     the log, and Raft's term and vote
 //	snapshots/  see package snapshot
 //	refused-leader  why the node stopped, see rememberRefusal
+//	refused-copy  the same, see RememberCopy
 //	lost-members  whom a restore or a recovery left behind, see Lost
 //	restore.tmp a restore began; it is finished when node.json is there
 const (
 	lockName      = "LOCK"
 	restoreName   = "restore.tmp"
+	copyName      = "refused-copy"
 	refusalName   = "refused-leader"
 	IdentityName  = "node.json"
 	HighWaterName = "high-water"
@@ -140,7 +143,15 @@ func (d *Dir) LacksSnapshot() bool {
 		return false
 	}
 	infos, err := d.Snapshots.Store.List()
-	return errors.Is(err, fs.ErrNotExist) || err == nil && (len(infos) == 0 || infos[0].Index+1 < first)
+	return errors.Is(err, fs.ErrNotExist) || err == nil && (len(infos) == 0 || infos[0].Index+1 < first || lacksFiles(&infos[0]))
+}
+
+func lacksFiles(info *snapshot.Info) bool {
+	lacks := func(f snapshot.FileInfo) bool {
+		_, err := os.Stat(filepath.Join(info.Path, filepath.FromSlash(f.Name)))
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	return info.Err != nil || slices.ContainsFunc(info.Manifest.Files, lacks)
 }
 
 // applied returns the last index that this node is known to have applied, before a

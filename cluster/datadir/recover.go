@@ -92,7 +92,7 @@ func Recover(dataDir string, dry bool, first func(last int64) ([]byte, error), l
 	if err := high.Raise(r.Index); err != nil {
 		return r, err
 	}
-	return r, os.RemoveAll(filepath.Join(dataDir, refusalName))
+	return r, errors.Join(os.RemoveAll(filepath.Join(dataDir, refusalName)), os.RemoveAll(filepath.Join(dataDir, copyName)))
 }
 
 // check says whether the node can be recovered, and returns its address.

@@ -19,8 +19,18 @@ func rememberRefusal(dir string, cause error) error {
 	return errors.Join(cause, writeDurably(filepath.Join(dir, refusalName), []byte(cause.Error()+"\n")))
 }
 
+// RememberCopy keeps a node from starting again that the leader has refused as a copy of a running one.
+func RememberCopy(dir string, cause error) error {
+	return errors.Join(cause, writeDurably(filepath.Join(dir, copyName), []byte(cause.Error()+"\n")))
+}
+
 func checkRefusal(dir string) error {
-	path := filepath.Join(dir, refusalName)
+	path := filepath.Join(dir, copyName)
+	if _, err := os.Stat(path); err == nil {
+		return decision.Errorf(decision.KindConflict, "this node stopped because another process ran with the same id and data (see %s). "+
+			"To make a separate cluster of this data, run praetor cluster recover here. If this is the real node, stop the other for good and delete that file", path)
+	}
+	path = filepath.Join(dir, refusalName)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {

@@ -3,14 +3,18 @@ package endpoint
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/binary"
 	"errors"
 	"io"
+	"math/big"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -223,8 +227,12 @@ func TestTLS(t *testing.T) {
 	roots.AddCert(s.Certificate())
 	o := Options{Allow: []string{"127.0.0.1"}, RootCAs: roots}
 	res, err := get(t, newClient(t, o), s.URL)
-	if err != nil || string(res.Body) != "HTTP/2.0" {
+	if err != nil || string(res.Body) != "HTTP/1.1" {
 		t.Errorf("https: %v, %v", res, err)
+	}
+	byName := Options{Allow: []string{"localhost"}, RootCAs: roots}
+	if _, err := get(t, newClient(t, byName), strings.Replace(s.URL, "127.0.0.1", "localhost", 1)); !errors.As(err, new(x509.HostnameError)) {
+		t.Errorf("https with the certificate of another name: %v", err)
 	}
 	o.RootCAs = x509.NewCertPool()
 	if _, err := get(t, newClient(t, o), s.URL); reason(err) != ReasonUnreachable {
@@ -232,6 +240,30 @@ func TestTLS(t *testing.T) {
 	}
 	if _, err := get(t, newClient(t, o), strings.Replace(s.URL, "https", "http", 1)); reason(err) != ReasonURL {
 		t.Errorf("http: %v, want the URL refused", err)
+	}
+}
+
+func TestCertificatesAreBounded(t *testing.T) {
+	plain := httptest.NewTLSServer(nil)
+	plain.Close()
+	roots, valid := x509.NewCertPool(), plain.TLS.Certificates[0]
+	roots.AddCert(plain.Certificate())
+	for _, c := range []struct {
+		uris, names int
+		want        error
+	}{{1, 500, nil}, {101, 0, errHandshake}, {0, 5000, errHandshake}} {
+		junk := &x509.Certificate{SerialNumber: big.NewInt(1), URIs: slices.Repeat([]*url.URL{{Path: "a"}}, c.uris), DNSNames: slices.Repeat([]string{"example.com"}, c.names)}
+		der, err := x509.CreateCertificate(nil, junk, junk, plain.Certificate().PublicKey, valid.PrivateKey)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write(make([]byte, 2*maxHandshake)) }))
+		s.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{valid.Certificate[0], der}, PrivateKey: valid.PrivateKey}}}
+		s.StartTLS()
+		if _, err := get(t, newClient(t, Options{Allow: []string{"127.0.0.1"}, RootCAs: roots}), s.URL); !errors.Is(err, c.want) {
+			t.Errorf("%+v: got %v", c, err)
+		}
+		s.Close()
 	}
 }
 

@@ -2,7 +2,6 @@ package endpoint
 
 import (
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"net"
@@ -43,7 +42,6 @@ const (
 	handshakeTimeout = 5 * time.Second
 	idleTimeout      = 90 * time.Second
 	maxConnsPerHost  = 64
-	maxIdlePerHost   = 16
 	maxIdle          = 64 // of one tenant
 )
 
@@ -67,23 +65,27 @@ func (o *Options) guard() (*guard, error) {
 	return g, p.Err()
 }
 
+// transport speaks only HTTP/1.1. With HTTP/2 a server could make it open connections beyond these bounds.
 func (o *Options) transport(g *guard) *http.Transport {
 	dialer := net.Dialer{Timeout: dialTimeout, Resolver: o.Resolver}
 	t := &http.Transport{
-		Proxy:                  nil, // the environment's would be called in place of the address that was checked
-		TLSClientConfig:        &tls.Config{RootCAs: o.RootCAs, MinVersion: tls.VersionTLS12},
-		TLSHandshakeTimeout:    handshakeTimeout,
-		ForceAttemptHTTP2:      true,
-		HTTP2:                  &http.HTTP2Config{MaxReceiveBufferPerStream: 2 * smallAnswer}, // or it reads ahead of the turns
-		DisableCompression:     true,                                                          // a bound on the body is one on what is decompressed too
+		Proxy:                  nil,  // the environment's would be called in place of the address that was checked
+		DisableCompression:     true, // a bound on the body is one on what is decompressed too
 		MaxResponseHeaderBytes: maxHeaderBytes,
 		MaxConnsPerHost:        maxConnsPerHost,
-		MaxIdleConnsPerHost:    maxIdlePerHost,
+		MaxIdleConnsPerHost:    maxIdle,
 		MaxIdleConns:           maxIdle,
 		IdleConnTimeout:        idleTimeout,
 	}
 	t.DialContext = func(ctx context.Context, network, hostPort string) (net.Conn, error) {
 		return g.dial(ctx, dialer, network, hostPort)
+	}
+	t.DialTLSContext = func(ctx context.Context, network, hostPort string) (net.Conn, error) {
+		conn, err := g.dial(ctx, dialer, network, hostPort)
+		if err != nil {
+			return nil, err
+		}
+		return o.secure(ctx, conn, hostPort)
 	}
 	return t
 }

@@ -411,6 +411,9 @@ func (rq *request) evaluationContext(family bool) {
 		switch {
 		case rq.key == "targetingKey":
 			rq.serve.visitor = rq.str(1, maxName)
+		case rq.key == "offers" && family: // also null, which is Go's empty list: the customer may get none
+			rq.score.byID = true
+			rq.offers()
 		case (rq.key == "flags" || ofRanking(rq.key)) && rq.null():
 			// as if it were not there
 		case rq.key == "flags" && !family:
@@ -420,9 +423,6 @@ func (rq *request) evaluationContext(family bool) {
 					rq.serve.flags = append(rq.serve.flags, rq.str(1, maxName))
 				}
 			}
-		case rq.key == "offers" && family:
-			rq.score.byID = true
-			rq.offers()
 		case rq.key == "idempotencyKey" && family: // an SDK cannot send a header with one evaluation
 			rq.idempotencyKey = rq.str(1, maxName)
 		case rq.key == "dryRun", rq.key == "dry_run":

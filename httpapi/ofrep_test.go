@@ -80,10 +80,10 @@ func TestFlagOfFamily(t *testing.T) {
 	}
 	a.must(201, post, "/api/v1/respond", a.service, fmt.Sprintf(`{"decisionId":%q,"outcome":"accept"}`, f.Metadata.DecisionID))
 	// The bandit has an arm now.
-	if f := a.flag(200, a.service, family, `{"targetingKey":"c2"}`); f.Value == nil {
+	if f := a.flag(200, a.service, family, `{"targetingKey":"c2","flags":null}`); f.Value == nil {
 		t.Errorf("without offers: got %+v", f)
 	}
-	if f := a.flag(200, a.service, family, `{"targetingKey":"c2","offers":null,"flags":null}`); f.Value == nil {
+	if f := a.flag(400, a.service, family, `{"targetingKey":"c2","offers":null}`); f.Value != nil {
 		t.Errorf("with null for no offers: got %+v", f)
 	}
 	if r := a.do(post, prefixOFREP, a.service, `{"context":{"targetingKey":"c2","flags":["Bandit"]}}`); !strings.Contains(string(r.body), "a bulk evaluation has no families") {

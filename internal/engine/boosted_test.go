@@ -165,3 +165,23 @@ func TestExportedTreesKnowTheirInputs(t *testing.T) {
 		t.Error("the imported model does not know x")
 	}
 }
+
+func TestImportedTreesBringTheirParameters(t *testing.T) {
+	t.Parallel()
+	url, headers := worker(t, stump)
+	n := fresh(t, withWorker(url))
+	n.record(mixed(300)...)
+	for constraint, warns := range map[string]bool{"0": false, "-1": true} {
+		file := strings.Replace(stump, "feature_infos", "monotone_constraints="+constraint+"\nfeature_infos", 1) +
+			"\nparameters:\n[boosting: gbdt]\n[learning_rate: 0.05]\n[num_leaves: 4]\n[min_data_in_leaf: 0]\n[feature_fraction: nan]\nend of parameters\n"
+		m, _, err := n.Registry.ImportModel(n.ctx, n.w(), registry.Import{Format: registry.FormatLightGBMText, Model: must(json.Marshal(file)),
+			Fields: catalogue.ModelFields{Key: text("m" + constraint), Name: text("m" + constraint), Predictors: []byte(`["x",{"field":"offer.id","selected":false}]`)}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		warnings := fmt.Sprint(n.train(m.ID).Metrics.Warnings)
+		if got := (*headers)[0]; !strings.Contains(got, `"numTrees":1,"numLeaves":4,"learningRate":0.05,"minDataInLeaf":20`) || strings.Contains(warnings, "monotone") != warns {
+			t.Errorf("constraint %s: the worker got %s; warnings %s", constraint, got, warnings)
+		}
+	}
+}

@@ -260,6 +260,10 @@ func (s *Registry) importLightGBM(ctx context.Context, w core.Write, in Import) 
 	if err := boosted.CheckCategories(f.ModelState); err != nil {
 		return nil, core.Receipt{}, atPath(err, "modelState", "model")
 	}
+	var text string
+	if isText && f.Config == nil && json.Unmarshal(in.Model, &text) == nil {
+		f.Config = boosted.ConfigOf(text)
+	}
 	m, receipt, err := s.CreateModel(ctx, w, f)
 	return m, receipt, atPath(err, "modelState", "model")
 }

@@ -3,6 +3,7 @@ package training
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/jobs"
 	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/learn/types"
+	"github.com/praetor-engine/praetor/internal/machine"
 )
 
 // A training starts from nothing. A state that was imported may come from far more rows than
@@ -132,6 +134,26 @@ func (s *Training) checkImported(ctx context.Context, imported, trained learn.Vi
 		return decision.Errorf(decision.KindUnprocessable, "the imported state stays: %s; import the history that it was fitted on, or train the model by hand", why)
 	}
 	m.Warnings = append(m.Warnings, "this training replaced an imported state and may be worse: "+why+
-		"; unless that state was fitted on these rows, restore its version, or import its history and train again")
+		"; unless that state was fitted on these rows, restore its version, or import its history and train again; if it was, check that config has its parameters")
+	return nil
+}
+
+// monotone finds a constraint other than 0 in LightGBM's text or dump.
+var monotone = regexp.MustCompile(`monotone_constraints(=|":\s*\[)[-0,\s]*1`)
+
+// checkConstraints is checkImported for monotone constraints, which a training here does not follow.
+func checkConstraints(ctx context.Context, mr *machine.Model, m *learn.Metrics, trigger string) error {
+	if mr.Record().ModelType != decision.GradientBoosted {
+		return nil
+	}
+	state, err := mr.Actor.StateJSON(ctx)
+	if err != nil || !monotone.Match(state) {
+		return err
+	}
+	const what = "the imported trees have monotone constraints, and a training here has none"
+	if trigger != jobs.TriggerRequest {
+		return decision.Errorf(decision.KindUnprocessable, "the imported state stays: %s; train the model by hand to give them up", what)
+	}
+	m.Warnings = append(m.Warnings, what+"; if you need them, restore that version and train it outside")
 	return nil
 }

@@ -173,6 +173,9 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	}
 	after := sync.OnceValue(func() learn.View { return viewOf(&spec, trained.State) })
 	if t, ok := types.Of(spec.Type); ok && rec.Untrained() && before != nil && !t.Stateless && !t.Learns(&spec) {
+		if err := checkConstraints(ctx, mr, &trained.Metrics, trigger); err != nil {
+			return err
+		}
 		if err := s.checkImported(ctx, before, after(), src, &trained.Metrics, trigger); err != nil {
 			return err
 		}

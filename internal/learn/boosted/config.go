@@ -2,6 +2,8 @@ package boosted
 
 import (
 	"encoding/json"
+	"strconv"
+	"strings"
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
@@ -53,4 +55,35 @@ func readConfig(raw json.RawMessage, p *decision.Problems) (params Params, seede
 			maxTrainedLeaves, params.NumTrees, params.NumLeaves)
 	}
 	return params, o.Has("seed")
+}
+
+// ConfigOf returns the config that trains with the parameters in a model's text, as far as they are valid here.
+// It is nil if the text has none, or is not of plain boosting.
+func ConfigOf(text string) json.RawMessage {
+	_, parameters, _ := strings.Cut(text, "\nparameters:")
+	value := func(name string) string {
+		_, rest, _ := strings.Cut(parameters, "\n["+name+": ")
+		v, _, _ := strings.Cut(rest, "]")
+		return v
+	}
+	if value("boosting") != "gbdt" {
+		return nil
+	}
+	var raw json.RawMessage
+	config := map[string]float64{}
+	for _, given := range [][2]string{
+		{"numTrees", strconv.Itoa(strings.Count(text, "\nTree="))}, // after an early stop, fewer than num_iterations
+		{"numLeaves", value("num_leaves")}, {"learningRate", value("learning_rate")},
+		{"minDataInLeaf", value("min_data_in_leaf")}, {"featureFraction", value("feature_fraction")},
+	} {
+		config[given[0]], _ = strconv.ParseFloat(given[1], 64) // 0 is valid for none
+		next, err := json.Marshal(config)
+		var p decision.Problems
+		if readConfig(next, &p); err == nil && p.Err() == nil {
+			raw = next
+		} else {
+			delete(config, given[0])
+		}
+	}
+	return raw
 }

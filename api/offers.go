@@ -29,6 +29,8 @@ type OfferDoubts struct {
 	// UncountedPositives follow a no, or a yes of the same type, to their decision, perhaps to another offer. The rate
 	// may be too low.
 	UncountedPositives uint64 `json:"uncountedPositives"`
+	// UncountedNegatives follow the answer to another offer of a page, and have no impression. The rate may be too high.
+	UncountedNegatives uint64 `json:"uncountedNegatives,omitempty"`
 	// RepeatedImpressions seem to repeat one of their decision and offer. They count, so the rate may be too low.
 	RepeatedImpressions uint64 `json:"repeatedImpressions"`
 }

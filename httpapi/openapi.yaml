@@ -6821,6 +6821,7 @@ components:
       required: [repeatedPositives, uncountedPositives, repeatedImpressions]
       properties:
         repeatedPositives: {type: integer, format: int64, description: "positives without a `decisionId` whose customer had said yes to the offer before; they count, so the rate may be too high"}
+        uncountedNegatives: {type: integer, format: int64, description: "noes after the answer to another offer of a page, without an impression; the rate may be too high. Absent if 0"}
         uncountedPositives: {type: integer, format: int64, description: "yeses after a no, or a yes of the same type, to their decision, perhaps to another offer of a page; the rate may be too low"}
         repeatedImpressions: {type: integer, format: int64, description: "impressions that seem to repeat one of their decision and offer; they count, so the rate may be too low"}
     OfferDay:

@@ -33,8 +33,8 @@ func (c *offersCommand) Run(ctx limited, env *environment, engine *client.Client
 		fmt.Fprintf(env.out, "Positives take time: the rates leave out %d contacts, whose positives are still to come.\n\n", n)
 	}
 	if d := r.Total.Doubts; d != nil {
-		fmt.Fprintf(env.out, "warning: %d positives without a decisionId may count twice, %d positives are not counted, %d impressions seem repeated\n\n",
-			d.RepeatedPositives, d.UncountedPositives, d.RepeatedImpressions)
+		fmt.Fprintf(env.out, "warning: %d positives without a decisionId may count twice, %d negatives and %d positives are not counted, %d impressions seem repeated\n\n",
+			d.RepeatedPositives, d.UncountedNegatives, d.UncountedPositives, d.RepeatedImpressions)
 	}
 	var rows [][]string
 	for _, o := range r.Data {

@@ -51,6 +51,11 @@ func TestTheRateOfAnOfferIsTrueOrInDoubt(t *testing.T) {
 			s.report(ids[20:40], "accept", "b")
 			afterNoes(s)
 		}, 0.1, api.OfferDoubts{UncountedPositives: 20}},
+		{"on a page without impressions", func(s shop) {
+			ids := s.visits(100)
+			s.report(ids[:20], "accept", "b")
+			s.report(ids[20:], "dismiss", "a", "b", "b")
+		}, 1, api.OfferDoubts{UncountedNegatives: 80}},
 		{"impressions are repeated", func(s shop) {
 			ids := s.visits(100)
 			s.report(ids, "impression", "b", "b")

@@ -14,12 +14,12 @@ import (
 // order: offer, category, channel, and the days, each as the distance to the one before
 // and its counts. In groupedVersion the grouped days follow the days of each series: the
 // date, a bit for each group that has outcomes, the counts of these, with hasDoubts the doubts,
-// with hasTiming the timing, with hasSilent the silences, and with hasNeutral the neutral answers.
+// with hasTiming the timing, with hasSilent the silences, with hasNeutral the neutral answers, and with hasNoes the uncounted noes.
 // It is written only where there are groups, so that older builds read the store below Level.
 const version, groupedVersion = 1, 2
 
 // The bits after those of the groups.
-const hasDoubts, hasTiming, hasSilent, hasNeutral = 1 << groupCount, 2 << groupCount, 4 << groupCount, 8 << groupCount
+const hasDoubts, hasTiming, hasSilent, hasNeutral, hasNoes = 1 << groupCount, 2 << groupCount, 4 << groupCount, 8 << groupCount, 16 << groupCount
 
 // The encoded sizes of the smallest of each.
 const (
@@ -108,6 +108,9 @@ func (s *series) appendGroups(b []byte) []byte {
 		if d.doubts.neutral > 0 {
 			used |= hasNeutral
 		}
+		if d.doubts.uncountedNegatives > 0 {
+			used |= hasNoes
+		}
 		if d.doubts.some() {
 			used |= hasDoubts
 		}
@@ -131,6 +134,9 @@ func (s *series) appendGroups(b []byte) []byte {
 		}
 		if used&hasNeutral != 0 {
 			b = wire.AppendUvarint(b, uint64(d.doubts.neutral))
+		}
+		if used&hasNoes != 0 {
+			b = wire.AppendUvarint(b, uint64(d.doubts.uncountedNegatives))
 		}
 	}
 	return b
@@ -222,6 +228,9 @@ func (t *tenant) readGroups(r *wire.Reader, one *series) {
 		}
 		if used&hasNeutral != 0 {
 			d.doubts.neutral = uint32(r.Uvarint())
+		}
+		if used&hasNoes != 0 {
+			d.doubts.uncountedNegatives = uint32(r.Uvarint())
 		}
 		one.grouped = append(one.grouped, d)
 		t.sum += d.sum(one.hash)

@@ -26,6 +26,9 @@ const levelRepeats = 23
 // levelOwnIDs is the level of the log from which impressions with a client's decision id can count as repeated.
 const levelOwnIDs = 24
 
+// levelFurtherNoes is the level from which the noes that no rate has are counted.
+const levelFurtherNoes = 27
+
 // repeatTime stands for the age of a decision whose id has no time, in milliseconds.
 const repeatTime = 60_000
 
@@ -45,7 +48,7 @@ func follows(o *decision.Outcome, outcomeType string) bool {
 }
 
 // doubts are api.OfferDoubts of one day, its silences and its neutral answers. Offers that differ in these are hard to compare.
-type doubts struct{ repeatedPositives, uncountedPositives, repeatedImpressions, silent, neutral uint32 }
+type doubts struct{ repeatedPositives, uncountedPositives, repeatedImpressions, silent, neutral, uncountedNegatives uint32 }
 
 // some reports whether there are api.OfferDoubts.
 func (d doubts) some() bool { return d != doubts{silent: d.silent, neutral: d.neutral} }
@@ -64,20 +67,28 @@ func doubtsOf(o *decision.Outcome, impression bool, level uint8) (d doubts) {
 	if positive && (again || followsNoes(o, level)) && !furtherYes(o, level) {
 		d.uncountedPositives = 1
 	}
-	if impression && again && o.Before.Impressions > 0 {
-		at, known := o.DecidedAt()
-		if !known && level >= levelOwnIDs {
-			at, known = decision.Time(o.At)-repeatTime, true
-		}
-		if known && o.Before.LastContactAt >= int64(at) {
-			d.repeatedImpressions = 1
-		}
+	if impression && again && o.Before.Impressions > 0 && metSinceDecision(o, level) {
+		d.repeatedImpressions = 1
+	}
+	if level >= levelFurtherNoes && o.Class == decision.Negative && !impression && o.Answered() && !follows(o, decision.NoResponse) &&
+		o.Before.Impressions == 0 && !metSinceDecision(o, level) {
+		d.uncountedNegatives = 1
 	}
 	return d
 }
 
+// metSinceDecision reports whether the customer has had a contact with the offer since the outcome's decision.
+func metSinceDecision(o *decision.Outcome, level uint8) bool {
+	at, known := o.DecidedAt()
+	if !known && level >= levelOwnIDs {
+		at, known = decision.Time(o.At)-repeatTime, true
+	}
+	return known && o.Before.LastContactAt >= int64(at)
+}
+
 func (d doubts) plus(o doubts) doubts {
-	return doubts{d.repeatedPositives + o.repeatedPositives, d.uncountedPositives + o.uncountedPositives, d.repeatedImpressions + o.repeatedImpressions, d.silent + o.silent, d.neutral + o.neutral}
+	return doubts{d.repeatedPositives + o.repeatedPositives, d.uncountedPositives + o.uncountedPositives, d.repeatedImpressions + o.repeatedImpressions, d.silent + o.silent, d.neutral + o.neutral,
+		d.uncountedNegatives + o.uncountedNegatives}
 }
 
 // minus takes away what there is of o.
@@ -85,6 +96,7 @@ func (d doubts) minus(o doubts) doubts {
 	d.repeatedPositives -= min(d.repeatedPositives, o.repeatedPositives)
 	d.uncountedPositives -= min(d.uncountedPositives, o.uncountedPositives)
 	d.repeatedImpressions -= min(d.repeatedImpressions, o.repeatedImpressions)
+	d.uncountedNegatives -= min(d.uncountedNegatives, o.uncountedNegatives)
 	d.silent -= min(d.silent, o.silent)
 	d.neutral -= min(d.neutral, o.neutral)
 	return d
@@ -98,7 +110,7 @@ func (d doubts) append(b []byte) []byte {
 }
 
 func readDoubts(r *wire.Reader) doubts {
-	return doubts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint()), 0, 0}
+	return doubts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint()), 0, 0, 0}
 }
 
 // mixDoubts is the part of a day's doubts in the digest.
@@ -106,7 +118,7 @@ func (d *groupedDay) mixDoubts(place uint64) uint64 {
 	if d.doubts == (doubts{}) {
 		return 0
 	}
-	return mix(^place+uint64(d.doubts.silent)<<32+uint64(d.doubts.neutral), d.date, d.doubts.repeatedPositives, d.doubts.uncountedPositives, d.doubts.repeatedImpressions)
+	return mix(^place+uint64(d.doubts.silent)<<32+uint64(d.doubts.neutral)+uint64(d.doubts.uncountedNegatives)<<20, d.date, d.doubts.repeatedPositives, d.doubts.uncountedPositives, d.doubts.repeatedImpressions)
 }
 
 func (f *Figures) doubt(d doubts) {
@@ -119,5 +131,6 @@ func (f *Figures) doubt(d doubts) {
 	}
 	f.Doubts.RepeatedPositives += uint64(d.repeatedPositives)
 	f.Doubts.UncountedPositives += uint64(d.uncountedPositives)
+	f.Doubts.UncountedNegatives += uint64(d.uncountedNegatives)
 	f.Doubts.RepeatedImpressions += uint64(d.repeatedImpressions)
 }

@@ -435,7 +435,7 @@ func (s *Store) Bytes(tenantID string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if t := s.tenants[tenantID]; t != nil {
-		return 256*len(t.series) + 16*t.days + 576*t.grouped + 128*len(t.names)
+		return 256*len(t.series) + 16*t.days + 640*t.grouped + 128*len(t.names)
 	}
 	return 0
 }

@@ -284,6 +284,7 @@ function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   // Doubts matter where they could move the rate out of its range.
   const d = o.doubts, n = contacts(o);
   if (o.positives / (n + deferred(o)) < o.ciLower && deferred(o)) return `may be too high: ${num(deferred(o))} more customers said neither yes nor no`;
+  if (d?.uncountedNegatives && o.positives / (n + d.uncountedNegatives) < o.ciLower) return `may be too high: ${num(d.uncountedNegatives)} noes on pages are not counted; have an impression sent for each offer`;
   if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";
   if (d && (o.positives + d.uncountedPositives) / (n - d.repeatedImpressions) > o.ciUpper) return d.uncountedPositives * n > d.repeatedImpressions * o.positives ? "may be too low: yeses after another answer are not counted" : "may be too low: impressions repeat";
   if (crowdedOut(o)) return "unsure: a few customers, or a robot, have many of its contacts";

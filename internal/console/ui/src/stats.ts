@@ -506,7 +506,8 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
     (o: T) => (10 + o.positives + (o.doubts?.uncountedPositives ?? 0)) / (10 + o.positives), // ten more, as in merit
     (o: T) => Math.max(1 - (o.doubts?.repeatedPositives ?? 0) / (10 + o.positives), 0.5), // a click and its purchase; more are customers who return
   ];
-  const passing = ranked.find((o) => corrections.some((by) => by(o) > by(winner) && ranks.get(o)! * by(o) > ranks.get(winner)! * by(winner)));
+  const lead = (o: T) => Math.max(...corrections.map((by) => (by(o) > by(winner) ? (ranks.get(o)! * by(o)) / (ranks.get(winner)! * by(winner)) : 0)));
+  const [passing] = ranked.filter((o) => lead(o) > 1).sort((a, b) => lead(b) - lead(a));
   if (passing) return { rival: passing };
   const atMix = (o: T) => base.atMix(o)?.share ?? NaN, crossing = base.byChannel && ranked.find((o) => betterIn(o, winner).length > 0 && atMix(o) > atMix(winner));
   return crossing ? { rival: crossing, suits: winner } : { winner };

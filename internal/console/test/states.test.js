@@ -255,9 +255,13 @@ state("money is no percentage, and the verdict follows its interval", async ({ p
   await api("POST", `v2/models/${o.model_id}/train`, {});
   const json = await api("GET", path);
   Object.assign(json.measured_lift, { lift_percent: 25, se: 10, ci_lower: 5.4, ci_upper: 44.6, p_value: 0.0124 });
+  Object.assign(json.winner, { warning: true, reason: "chance" }); // b and c are equal
   json.days = [-5, 30].map((mean, i) => ({ date: `2026-01-0${2 - i}`, treated: { exposures: 100, conversions: 100 * mean }, holdout: { exposures: 100, conversions: 1000 }, variants: [] }));
   await page.route(`**/${path}*`, (r) => r.fulfill({ json }));
-  assert.doesNotMatch(await says(`tests/${o.id}`, /No difference shown yet/, /−3\.9 to \+62\.6\s% \(99\.9/, /Reward per visit\t/, /Reward per visit by day/, /−5\.00/), /\d{4}(\.\d)?\s%/);
+  assert.doesNotMatch(await says(`tests/${o.id}`, /The variants differ, but none is surely best/, /−3\.9 to \+62\.6\s% \(99\.9/, /Reward per visit\t/, /Reward per visit by day/, /−5\.00/), /\d{4}(\.\d)?\s%/);
+  await says("tests", /The variants differ/);
+  json.variants.forEach((v) => Object.assign(v, { expected_reward_lo: 0, expected_reward_mean: 30, expected_reward_hi: 60 }));
+  await page.reload();
   await says("tests", /No difference shown yet/);
   Object.assign(json.measured_lift, { lift_percent: 4186, se: 4275, p_value: 0.0002 }); // 30 % against 1 of 143
   await says(`tests/${o.id}`, /Better than the baseline/);

@@ -1,3 +1,7 @@
+// A simulation on one goroutine: the race detector would only make it take minutes.
+
+//go:build !race
+
 package training
 
 import (

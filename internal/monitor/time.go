@@ -12,7 +12,14 @@ import (
 const levelClock = 16
 
 // SetLevel notes the level of the log. Only the goroutine that changes the store calls it.
-func (b *Store) SetLevel(level uint8) { b.level = level }
+func (b *Store) SetLevel(level uint8) {
+	if b.level == level {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.level = level
+}
 
 // before returns how many days are before a date.
 func (l *Life) before(date Date) int {

@@ -261,6 +261,8 @@ func (n *Node) leadRemove(ctx context.Context, what string) error {
 	switch {
 	case !ok && e.Status == members.Removed, what != id && what != members.FormerKey(id, e.Incarnation):
 		return nil
+	case !ok && e.Status == members.Member:
+		return logentry.Retry(nil, "the removal of node %s is not committed yet; try again", id)
 	case !ok:
 		return decision.Errorf(decision.KindNotFound, "no member has the node id %q", id)
 	case s.Suffrage == raft.Voter && len(n.voters()) == 1:

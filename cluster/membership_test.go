@@ -541,3 +541,15 @@ func TestRemovalKeepsTheQuorum(t *testing.T) {
 	propose(t, lead, "goes on")
 	removeNode(t, lead, "n3")
 }
+
+// Raft drops a member at once, and the roster when that is committed.
+func TestARemovalUnderWayIsRepeated(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t)
+	n := open(t, cfg, &counter{})
+	ready(t, n)
+	n.fsm.Roster().Configure([]string{cfg.NodeID, "leaving"})
+	if err := n.leadRemove(t.Context(), "leaving"); decision.KindOf(err) != decision.KindUnavailable {
+		t.Errorf("got %v, want a request to try again", err)
+	}
+}

@@ -101,19 +101,6 @@ func patiently(t *testing.T, n *node, what string, do func() error) {
 	})
 }
 
-// removeNode removes a member. A try that ended with a lost leadership may have done it.
-func removeNode(t *testing.T, by *node, id string) {
-	t.Helper()
-	tries := 0
-	patiently(t, by, "RemoveNode() of "+id, func() error {
-		tries++
-		if err := by.RemoveNode(by.ctx, id); tries == 1 || decision.KindOf(err) != decision.KindNotFound {
-			return err
-		}
-		return nil
-	})
-}
-
 // handOver makes a node the leader.
 func handOver(t *testing.T, by, to *node) {
 	t.Helper()
@@ -343,7 +330,7 @@ func TestNodesComeAndGo(t *testing.T) {
 	})
 	lead, others := leader(t, nodes)
 	handOver(t, others[0], fourth)
-	removeNode(t, others[0], lead.NodeID)
+	patiently(t, others[0], "RemoveNode()", func() error { return others[0].RemoveNode(others[0].ctx, lead.NodeID) })
 	select {
 	case <-lead.Failed():
 	case <-lead.ctx.Done():
@@ -355,7 +342,7 @@ func TestNodesComeAndGo(t *testing.T) {
 	}
 	// One that joined by itself does not join again when it is removed.
 	handOver(t, others[0], fourth)
-	removeNode(t, others[0], "n4")
+	patiently(t, others[0], "RemoveNode() of the leader", func() error { return others[0].RemoveNode(others[0].ctx, "n4") })
 	<-fourth.Failed()
 	others[1].record(mixed(10)...)
 	if s := others[1].ClusterStatus(context.Background()); len(s.Nodes) != 2 {

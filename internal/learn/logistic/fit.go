@@ -62,6 +62,9 @@ func newModel(cfg *config, d *design, base float64, offers *column) *model {
 // crosses returns the weights of the crosses.
 func (m *model) crosses() []float64 { return m.w[m.crossed:m.sloped] }
 
+// firstSlope returns where the slopes of offer k begin in the weights.
+func (m *model) firstSlope(d *design, k int) int { return m.sloped + k*d.n }
+
 func (m *model) bias() float64 { return m.base + m.w[len(m.w)-1] }
 
 // blockRows is how many rows in sequence an epoch reads before it goes on
@@ -100,7 +103,7 @@ func (m *model) step(d *design, from, to int) {
 		m.touch(d.rowCrosses(i), uint32(d.weights))
 		m.touch(d.rowMemberCrosses(i), uint32(d.weights))
 		if k := m.offerOf(d, i); k >= 0 {
-			first := m.sloped + k*d.n - d.n // among the weights after those of the numbers
+			first := m.firstSlope(d, k) - d.n // among the weights after those of the numbers
 			for h := first; h < first+d.n && m.inBatch[h] != m.batch; h++ {
 				m.touch([]uint32{uint32(h)}, 0)
 			}
@@ -147,7 +150,7 @@ func (m *model) margin(d *design, i int) float64 {
 		sum += w[j] * float64(v)
 	}
 	if k := m.offerOf(d, i); k >= 0 {
-		w = m.w[m.sloped+k*d.n:][:len(x)]
+		w = m.w[m.firstSlope(d, k):][:len(x)]
 		for j, v := range x {
 			sum += w[j] * float64(v)
 		}
@@ -187,7 +190,7 @@ func (m *model) gradient(d *design, i int) {
 		g[j] += err * float64(v)
 	}
 	if k := m.offerOf(d, i); k >= 0 {
-		g = m.g[m.sloped+k*d.n:][:len(x)]
+		g = m.g[m.firstSlope(d, k):][:len(x)]
 		for j, v := range x {
 			g[j] += err * float64(v)
 		}

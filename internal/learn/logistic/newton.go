@@ -26,7 +26,7 @@ type block struct {
 func (m *model) blocks(d *design) []block {
 	all := []block{{bias: len(m.w) - 1, rows: make([]int, d.rows)}}
 	for k := 0; m.offers != nil && k < len(m.offers.values); k++ {
-		all = append(all, block{weights: m.sloped + k*d.n, bias: d.n + m.offers.first + k})
+		all = append(all, block{weights: m.firstSlope(d, k), bias: d.n + m.offers.first + k})
 	}
 	for i := range d.rows {
 		all[0].rows[i] = i

@@ -60,13 +60,13 @@ func (d *design) foldSlopes(m *model, c *column) (slopes map[string]float64, ave
 	}
 	slopes = make(map[string]float64)
 	for k, offer := range m.offers.values {
-		if w := m.w[m.sloped+k*d.n+c.at]; w != 0 {
+		if w := m.w[m.firstSlope(d, k)+c.at]; w != 0 {
 			slopes[offer] = w / c.deviation
 		}
 	}
 	for i := range d.rows {
 		if k := m.offerOf(d, i); k >= 0 {
-			average += m.w[m.sloped+k*d.n+c.at] * float64(d.numbers[i*d.n+c.at])
+			average += m.w[m.firstSlope(d, k)+c.at] * float64(d.numbers[i*d.n+c.at])
 		}
 	}
 	return slopes, average / float64(d.rows)

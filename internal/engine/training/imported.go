@@ -142,18 +142,17 @@ func (s *Training) checkImported(ctx context.Context, imported, trained learn.Vi
 var monotone = regexp.MustCompile(`monotone_constraints(=|":\s*\[)[-0,\s]*1`)
 
 // checkConstraints is checkImported for monotone constraints, which a training here does not follow.
-func checkConstraints(ctx context.Context, mr *machine.Model, m *learn.Metrics, trigger string) error {
+func checkConstraints(ctx context.Context, mr *machine.Model, trigger string) (warnings []string, err error) {
 	if mr.Record().ModelType != decision.GradientBoosted {
-		return nil
+		return nil, nil
 	}
 	state, err := mr.Actor.StateJSON(ctx)
 	if err != nil || !monotone.Match(state) {
-		return err
+		return nil, err
 	}
 	const what = "the imported trees have monotone constraints, and a training here has none"
 	if trigger != jobs.TriggerRequest {
-		return decision.Errorf(decision.KindUnprocessable, "the imported state stays: %s; train the model by hand to give them up", what)
+		return nil, decision.Errorf(decision.KindUnprocessable, "the imported state stays: %s; train the model by hand to give them up", what)
 	}
-	m.Warnings = append(m.Warnings, what+"; if you need them, restore that version and train it outside")
-	return nil
+	return []string{what + "; if you need them, restore that version and train it outside"}, nil
 }

@@ -155,6 +155,14 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 		return err
 	}
 	before := mr.Actor.Published().View
+	t, known := types.Of(spec.Type)
+	imported := known && rec.Untrained() && before != nil && !t.Stateless && !t.Learns(&spec)
+	var lost []string
+	if imported {
+		if lost, err = checkConstraints(ctx, mr, trigger); err != nil {
+			return err
+		}
+	}
 	options := learn.TrainOptions{
 		Seed: through, Progress: j.Report, PlainSets: s.Level() < command.LevelSets, Memory: src.Memory,
 		Before: before, NoTerms: s.Level() < command.LevelTerms, OldCrosses: s.Level() < command.LevelCrossHash,
@@ -167,15 +175,12 @@ func (s *Training) train(ctx context.Context, w core.Write, mr *machine.Model, j
 	if err != nil {
 		return err
 	}
-	trained.Metrics.Warnings = slices.Concat(warnings(&spec, &trained.Metrics), trained.Metrics.Warnings, firstContactWarnings(&spec), paused.warnings())
+	trained.Metrics.Warnings = slices.Concat(warnings(&spec, &trained.Metrics), trained.Metrics.Warnings, firstContactWarnings(&spec), paused.warnings(), lost)
 	if s.Level() < command.LevelEvidence {
 		trained.Metrics.Warnings = append(trained.Metrics.Warnings, silenceWarnings(&spec, modelconfig.EvidenceOf(&rec.Model, &spec).Blends())...)
 	}
 	after := sync.OnceValue(func() learn.View { return viewOf(&spec, trained.State) })
-	if t, ok := types.Of(spec.Type); ok && rec.Untrained() && before != nil && !t.Stateless && !t.Learns(&spec) {
-		if err := checkConstraints(ctx, mr, &trained.Metrics, trigger); err != nil {
-			return err
-		}
+	if imported {
 		if err := s.checkImported(ctx, before, after(), src, &trained.Metrics, trigger); err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"reflect"
 	"testing"
 
 	"github.com/praetor-engine/praetor/api"
@@ -88,6 +89,14 @@ func TestTheRateOfAnOfferIsTrueOrInDoubt(t *testing.T) {
 		}
 		if *b.Rate != c.rate || doubts != c.doubts || (r.Report.Total.Doubts != nil) != (c.doubts != api.OfferDoubts{}) {
 			t.Errorf("%s: got a rate of %v with %+v, want %v with %+v", c.name, *b.Rate, doubts, c.rate, c.doubts)
+		}
+		if err := s.Node.Snapshot(s.ctx); err != nil {
+			t.Fatal(err)
+		}
+		s.stop()
+		again, err := start(t, s.dir, quick).Monitoring.Offers(s.tenant, offers.Query{Days: 7, Order: offers.ByName}, core.Page{Limit: 10}, now())
+		if err != nil || !reflect.DeepEqual(again.Report.Total.Doubts, r.Report.Total.Doubts) {
+			t.Errorf("%s: got %+v, %v after a restart, want %+v", c.name, again.Report.Total.Doubts, err, r.Report.Total.Doubts)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func (s *Monitoring) broken(mr *machine.Model, life *monitor.Life, now decision.
 	spec := mr.Actor.Published().Spec
 	if p := policyOf(mr, now); p != nil {
 		all = withOnlyYeses(life.BanditAlerts(mr.ID, p, now), mr, now)
-		if slices.ContainsFunc(all, func(a monitor.Alert) bool { return a.Name == monitor.RuleOneClass }) { // such outcomes show no best arm
+		if slices.ContainsFunc(all, func(a monitor.Alert) bool { return a.Name == monitor.RuleOneClass }) { // outcomes of one class show no best arm
 			all = slices.DeleteFunc(all, func(a monitor.Alert) bool { return a.Name == monitor.RuleConverged })
 		}
 	} else {

@@ -756,6 +756,25 @@ state("Why finds the other offers behind a large mailing", async ({ page, api, s
   await says("", /gold \(this one\)/, /basic\s+fee \d+/);
 });
 
+state("a leader that nobody answers any more is no winner", async ({ page, api, says }) => {
+  const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString(), { id, ids } = await experiment(api, { Old: 0, New: 0 }, 0, [], ago(6));
+  const answer = async (k, day, n, rate) => api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `c${k}-${day}-${i}`, modelId: ids[k], timestamp: ago(day), outcome: i % 100 < rate ? "accept" : "dismiss" })) });
+  await Promise.all([answer(0, 1, 200, 10), ...[4, 3, 2].flatMap((day) => [answer(0, day, 800, 10), answer(1, day, 400, 30)])]);
+  await page.reload();
+  assert.doesNotMatch(await says(`tests/${id}`, /Not decided: New leads, but lacks answers since/), /is better|Make New/);
+});
+
+state("a reason says that its rule does not apply", async ({ api, says, click }) => {
+  const { id } = await api("POST", "v1/algorithm-models", { key: "rules", name: "Rules", modelType: "scorecard", config: { rules: [{ id: "high-risk", field: "risk", operator: "gt", value: 5, points: -20 }] } });
+  for (const [customerId, offer, risk] of [["bob", "fund", 7], ["ann", "saver", 1]]) {
+    const { decisionId } = await api("POST", `v1/algorithm-models/${id}/score-offer-set`, { customerId, offers: [{ id: offer, attributes: { risk } }] });
+    await api("POST", "v1/respond", { decisionId, outcome: "accept" });
+  }
+  await says("customers/ann");
+  await click("Why saver?");
+  await says("", /high-risk does not apply\s+speaks for it/, /high-risk\s+speaks against it/);
+});
+
 state("a reason says that its input is not known", async ({ page, api, says, click }) => {
   const { id } = await api("POST", "v1/algorithm-models", { key: "cards", name: "Cards", modelType: "contextual_bandit" });
   // Only those without an income like the starter card.

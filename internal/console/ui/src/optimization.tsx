@@ -147,7 +147,8 @@ function Sides({ days, numeric }: { days: any[]; numeric: boolean }) {
   const weekly = days.length >= 14 && days.reduce((n, d) => n + Math.min(d.treated.exposures, d.holdout.exposures), 0) / days.length < 50, size = weekly ? 7 : 1;
   const spans = Array.from({ length: Math.floor(days.length / size) }, (_, i) => days.slice(i * size, (i + 1) * size)).reverse(); // days come newest first
   const rate = (span: any[], of: string) => { const shown = span.reduce((n, d) => n + d[of].exposures, 0); return shown ? span.reduce((n, d) => n + d[of].conversions, 0) / shown : null; };
-  const lines = [{ name: "Chosen by the optimization", of: "treated" }, { name: "Baseline, held out", of: "holdout" }].map(({ name, of }) => ({ name, values: spans.map((s) => rate(s, of)) }));
+  const lines = [{ name: "Chosen by the optimization", of: "treated" }, { name: "Baseline, held out", of: "holdout" }].map(({ name, of }) => ({ name, values: spans.map((s) => rate(s, of)) }))
+    .filter((line, i) => i === 0 || line.values.some((v) => v != null));
   const title = `${numeric ? "Reward per visit" : "Rate"} by ${weekly ? "week" : "day"}`;
   const least = Math.min(...lines.flatMap((l) => l.values.map((v) => v ?? 0)));
   return <section><h2>{title} <small>{days[0].immature ? "the latest days still grow: rewards count on the day of the visit" : "they differ by chance too; judge by the whole"}</small></h2><Lines show={numeric ? amount : pct} min={least < 0 ? -niceMax(-least) : 0} what={title.toLowerCase()} labels={spans.map((s) => (weekly ? "from " : "") + day(s[s.length - 1].date))} lines={lines} /></section>;

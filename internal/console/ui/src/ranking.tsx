@@ -135,9 +135,10 @@ const has = (offer: Offer, input: string): boolean => Object.entries(offer.attri
 /** What tells an offer from the others: what all share ranks nothing. That an input is missing can be a reason too. */
 function Reasons({ of, lacks }: { of: any; lacks: (input: string) => boolean }) {
   const named = (input: string): string => (input === "offer.id" ? "the offer itself" : field(input) + (lacks(input) ? " is not known" : ""));
+  const rule = (name: string): string => name + (of.explanations?.some((e: any) => e.rule === name && e.matched) ? "" : " does not apply");
   const reasons = (of.reasons ?? []).filter((r: any) => Math.abs(r.contribution) > 0.01).slice(0, 3);
   if (!reasons.length) return <span class="quiet">{of.reasons ? "nothing sets it apart from the offers listed here; other offers may be missing" : "this model gives no reasons"}</span>;
   return <span class="reasons">{reasons.map((r: any) => (
-    <span class={r.contribution > 0 ? "more" : "less"}>{r.rule ?? r.field.split(" × ").map(named).join(" × ")}<i style={{ width: `${Math.min(Math.abs(r.contribution) * 30, 48) + 2}px` }} /><span class="sr">{r.contribution > 0 ? "speaks for it" : "speaks against it"}</span></span>
+    <span class={r.contribution > 0 ? "more" : "less"}>{r.rule != null ? rule(r.rule) : r.field.split(" × ").map(named).join(" × ")}<i style={{ width: `${Math.min(Math.abs(r.contribution) * 30, 48) + 2}px` }} /><span class="sr">{r.contribution > 0 ? "speaks for it" : "speaks against it"}</span></span>
   ))}</span>;
 }

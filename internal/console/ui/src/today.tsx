@@ -279,7 +279,7 @@ function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   if (lost) return `may be too high: ${pct(share(lost.during))} were a yes ${lost.oldest > lost.newest ? `from ${day(all.days[lost.oldest].date)} to` : "on"} ${day(all.days[lost.newest].date)}, as if noes or impressions got lost`;
   const loose = lifted(o, all);
   if (loose.length) return `may be too high: ${list(loose.map(channelName))} ${loose.length > 1 ? "have" : "has"} only yeses`;
-  if (answersOnly(o, all)) return "may be too high: other offers count customers who do not answer, this one does not";
+  if (o.positives && answersOnly(o, all)) return "may be too high: other offers count customers who do not answer, this one does not";
   if (outage(o)) return "may be too low: it had days without a yes";
   // Doubts matter where they could move the rate out of its range.
   const d = o.doubts, n = contacts(o);

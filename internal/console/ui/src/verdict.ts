@@ -91,6 +91,12 @@ function inDoubt(w: any, byDay: any[], name: (variant: string) => string): { ans
       text: `${leader} had ${plural(w.leader.samples, "answer")} then, and ${rival} ${num(w.rival.samples)}. The other days show no winner. Check that the answers of both arrive, and none from outside the test.`,
     };
   }
+  if (w.reason === "leader_missing") {
+    return {
+      answer: `Not decided: ${leader} leads, but lacks answers since ${day(w.from)}`,
+      text: `${leader} has had ${plural(w.leader.samples, "answer")} since then, and ${rival} ${num(w.rival.samples)}. Check that its offers are shown, and that its answers arrive.`,
+    };
+  }
   if (w.reason === "value_changed") {
     return {
       answer: `Not decided: what the variants earn was different ${when}`,

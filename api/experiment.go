@@ -190,6 +190,10 @@ func (w *DaysWarning) String() string {
 		return fmt.Sprintf("from %s to %s %s lacks answers: it has %d, and %s has %d. The other days show no winner. Check that the answers of both arrive, and none from outside the experiment. If the warning stays, start a new experiment",
 			w.From, w.To, w.Rival.Variant, w.Rival.Samples, w.Leader.Variant, w.Leader.Samples)
 	}
+	if w.Reason == DaysStopped {
+		return fmt.Sprintf("%s leads, but lacks answers since %s: it has %d, and %s has %d. Check that its offers are shown, and that its answers arrive",
+			w.Leader.Variant, w.From, w.Leader.Samples, w.Rival.Variant, w.Rival.Samples)
+	}
 	if w.Reason == DaysValue {
 		return fmt.Sprintf("from %s to %s a sample of %s earned %.4g, and one of %s %.4g; on the other days %.4g and %.4g. Check that the values of both arrive. If the warning stays, start a new experiment",
 			w.From, w.To, w.Leader.Variant, w.Leader.Mean, w.Rival.Variant, w.Rival.Mean, w.Leader.OtherMean, w.Rival.OtherMean)
@@ -207,12 +211,13 @@ func (w *DaysWarning) String() string {
 
 // The reasons of a DaysWarning.
 const (
-	DaysBehind    = "leader_behind" // the leader is clearly behind on the last days
-	DaysFell      = "rival_fell"    // the rival's rate alone fell on these days, and the other days show no winner
-	DaysMissing   = "rival_missing" // the rival lacks answers on these days, and the other days show no winner; only in experiments
-	DaysFaded     = "lead_faded"    // the lead is clearly smaller on the last days, and these show no winner; only in experiments
-	DaysValue     = "value_changed" // DaysBehind or DaysFell, of what a sample earns; only in experiments
-	DaysCollapsed = "leader_fell"   // the leader's rate has halved, and the rival's is not shown to have fallen; only in optimizations
+	DaysBehind    = "leader_behind"  // the leader is clearly behind on the last days
+	DaysFell      = "rival_fell"     // the rival's rate alone fell on these days, and the other days show no winner
+	DaysMissing   = "rival_missing"  // the rival lacks answers on these days, and the other days show no winner; only in experiments
+	DaysStopped   = "leader_missing" // the leader lacks answers on the last days, and yeses; only in experiments
+	DaysFaded     = "lead_faded"     // the lead is clearly smaller on the last days, and these show no winner; only in experiments
+	DaysValue     = "value_changed"  // DaysBehind or DaysFell, of what a sample earns; only in experiments
+	DaysCollapsed = "leader_fell"    // the leader's rate has halved, and the rival's is not shown to have fallen; only in optimizations
 )
 
 // LastDays are the newest days of an experiment, on which a challenger clearly differs from the champion.

@@ -29,23 +29,43 @@ func (p Pair) Missing(share, dispersion float64) (d Doubt, found bool) {
 // that of the other days. The same must hold for the trials without success: a better leader may have more
 // trials only because it has more positive ones.
 func (p Pair) lacks(leader, rival sums, share, dispersion float64) (d Doubt, found bool) {
-	planned := func(part Count) float64 {
-		return (share - part.Rate()) * math.Sqrt(part.worth()/(share*(1-share)))
-	}
-	below := func(a, b Split, of func(Count) float64) float64 {
-		part := func(a, b Count) Count { return Count{of(a) + of(b), of(b), (of(a) + of(b)) * dispersion} }
-		inside := part(a.Inside, b.Inside)
-		return min(planned(inside), Lead(part(a.Outside, b.Outside), inside))
-	}
-	trials, negatives := func(c Count) float64 { return c.Trials }, func(c Count) float64 { return c.Trials - c.Positives }
 	d.Errors = p.limit(clearErrors)
 	for end := 1; end < len(leader); end++ {
 		for first := range end {
 			a, b := leader.split(first, end), rival.split(first, end)
-			if z := below(a, b, trials); z > d.Errors && below(a, b, negatives) > p.limit(clearErrors) {
+			if z := below(a, b, trials, share, dispersion); z > d.Errors && below(a, b, negatives, share, dispersion) > p.limit(clearErrors) {
 				d, found = Doubt{First: first, End: end, Errors: z, Leader: a, Rival: b}, true
 			}
 		}
 	}
 	return d, found
+}
+
+// stoppedErrors is strict, as answers often arrive in batches.
+const stoppedErrors = 5
+
+// Stopped returns the last days on which the leader most clearly lacks trials, and has less than its planned
+// part of the successes. A variant that nobody answers any more keeps its old rate. The arguments are those of Missing.
+// Cost: O(days).
+func (p Pair) Stopped(share, dispersion float64) (d Doubt, found bool) {
+	leader, rival := sumsOf(p.Leader), sumsOf(p.Rival)
+	d.Errors = stoppedErrors
+	for end := 1; end < len(p.Leader); end++ {
+		a, b := leader.split(0, end), rival.split(0, end)
+		if z := below(b, a, trials, 1-share, dispersion); z > d.Errors && a.Inside.Positives*share <= b.Inside.Positives*(1-share) {
+			d, found = Doubt{End: end, Errors: z, Leader: a, Rival: b}, true
+		}
+	}
+	return d, found
+}
+
+func trials(c Count) float64    { return c.Trials }
+func negatives(c Count) float64 { return c.Trials - c.Positives }
+
+// below returns by how many standard errors the part of b is below both its planned share and that of the other days.
+func below(a, b Split, of func(Count) float64, share, dispersion float64) float64 {
+	part := func(a, b Count) Count { return Count{of(a) + of(b), of(b), (of(a) + of(b)) * dispersion} }
+	inside := part(a.Inside, b.Inside)
+	planned := (share - inside.Rate()) * math.Sqrt(inside.worth()/(share*(1-share)))
+	return min(planned, Lead(part(a.Outside, b.Outside), inside))
 }

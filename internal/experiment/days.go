@@ -33,13 +33,19 @@ func (r *Results) CheckDays(days []api.TrialDay) {
 		pair := r.pair(days, leader, other)
 		d, found := pair.Check()
 		reason := reasonOf(d)
+		share := r.buckets[other] / (r.buckets[leader] + r.buckets[other])
+		widest := max(r.dispersion, r.counts[leader].wholeDispersion, r.counts[other].wholeDispersion)
 		if !found {
 			pair, dispersion := pair, r.dispersion
 			if r.Answers.PValue >= alpha { // the days have the excess too, which the whole does not show
-				pair.Rivals, dispersion = withoutSign, max(dispersion, r.counts[leader].wholeDispersion, r.counts[other].wholeDispersion)
+				pair.Rivals, dispersion = withoutSign, widest
 			}
 			reason = api.DaysMissing
-			d, found = pair.Missing(r.buckets[other]/(r.buckets[leader]+r.buckets[other]), dispersion)
+			d, found = pair.Missing(share, dispersion)
+		}
+		if !found {
+			reason = api.DaysStopped
+			d, found = pair.Stopped(share, widest)
 		}
 		if !found {
 			reason = api.DaysFaded

@@ -230,6 +230,49 @@ func TestMissingDaysAgainstTheTruth(t *testing.T) {
 	}
 }
 
+// The challenger has 20 % against 10 %. On the last days only a part of its answers arrives.
+func TestAStoppedLeaderAgainstTheTruth(t *testing.T) {
+	const runs, days, daily = 1000, 28, 160
+	for _, c := range []struct {
+		name        string
+		arrive      course
+		firstLook   int
+		least, most int
+	}{
+		{"all, a look every day", steady(1), 0, 0, 2},
+		{"always half, a look every day", steady(0.5), 0, 0, 2},
+		{"none on three earlier days", steady(1).times(0, 10, 13), days - 1, 0, 2},
+		{"none for a day", steady(1).times(0, days-1, days), days - 1, 990, runs},
+		{"none for three days", steady(1).times(0, days-3, days), days - 1, 990, runs},
+		{"a fifth for three days", steady(1).times(0.2, days-3, days), days - 1, 970, runs},
+	} {
+		p, rng, found := plan(t, "e", 0, 50_00, 50_00), rand.New(rand.NewPCG(5, 6)), 0
+		for range runs {
+			var history []api.TrialDay
+			counts := make([]Count, 3)
+			for day := range days {
+				var today [2]Count
+				for i, arrive := range []float64{1, c.arrive(day)} {
+					n := binomial(rng, daily, max(arrive/2, 1e-12))
+					today[i] = Count{Samples: n, Positives: binomial(rng, int(n), 0.1*float64(1+i))}
+					counts[1+i].Samples += n
+					counts[1+i].Positives += today[i].Positives
+				}
+				if history = slices.Insert(history, 0, trialDay(day, today[0], today[1])); day < c.firstLook {
+					continue
+				}
+				if _, v := checked(p, counts, history); v.DaysWarning != nil && v.DaysWarning.Reason == api.DaysStopped && !v.Anytime.Conclusive {
+					found++
+					break
+				}
+			}
+		}
+		if t.Logf("%s: withheld in %d of %d", c.name, found, runs); found < c.least || found > c.most {
+			t.Errorf("%s: want %d to %d", c.name, c.least, c.most)
+		}
+	}
+}
+
 // Two challengers are better than the champion. The days may still contradict their order.
 func TestOrderOfWinnersAgainstTheTruth(t *testing.T) {
 	const runs, days, daily = 200, 15, 1000

@@ -1,5 +1,6 @@
 """Runs the SQL of the docs, as it is written there, on decisions whose true rates are known."""
 
+import collections
 import contextlib
 import json
 import pathlib
@@ -98,11 +99,14 @@ def main() -> None:
             node.kill()
         [logged], [by_day, followed] = queries("decision-log.md"), queries("lake.md")
         exported = re.search(r"`(select .*?)`", (DOCS / "pipelines.md").read_text())[1]
-        unanswered = sum(DECISIONS - accepts for accepts, _, no in OFFERS.values() if not no)
+        own = collections.Counter()
+        for offer, (accepts, yes, no) in OFFERS.items():
+            for events in [yes] * accepts + [no] * (DECISIONS - accepts):
+                own.update((offer, event) for event in [e for e in events if " " not in e] or [None])
         checks = [
             ("decision-log.md", rates(logged), TRUTH),
             ("lake.md, rates", rates(by_day), TRUTH),
-            ("lake.md, what followed", len(duckdb.sql(followed).fetchall()), len(sent) + unanswered),
+            ("lake.md, what followed", collections.Counter(row[1:3] for row in duckdb.sql(followed).fetchall()), own),
             ("pipelines.md", dict(duckdb.sql(exported).fetchall()), {outcome: sent.count(outcome) for outcome in sent}),
         ]
         shutil.copy(min(pathlib.Path("data/decisions/demo").glob("*.parquet")), "data/decisions/demo/again.parquet")

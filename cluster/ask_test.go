@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"testing"
 
@@ -57,4 +58,18 @@ func TestAsk(t *testing.T) {
 			t.Errorf("node %s: got %v, want %v", a.ID, a.Err, want)
 		}
 	}
+}
+
+func TestLargeQuestionsAndAnswers(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, func(_ int, cfg *Config) {
+		cfg.Answer = func(_ context.Context, question []byte) ([]byte, error) { return question, nil }
+	})
+	c.start(t, 0, 1, 2)
+	c.leader(t)
+	question := bytes.Repeat([]byte("q"), 1<<20)
+	eventually(t, "the whole answer", func() bool {
+		answer, _ := c.nodes[0].AskMember(t.Context(), c.cfgs[1].NodeID, question)
+		return bytes.Equal(answer, question)
+	})
 }

@@ -172,7 +172,10 @@ func (n *Node) checkMove(ctx context.Context, id, from, to string) error {
 		ctx, cancel := context.WithTimeout(ctx, peersTimeout)
 		defer cancel()
 		before, now := n.processAt(ctx, id, from), n.processAt(ctx, id, to)
-		copied = before != 0 && now != 0 && before != now
+		if before != 0 && now == 0 {
+			return logentry.Unavailable("", nil, "node %s runs at %s, and cannot be reached at %s; it keeps its address", id, from, to)
+		}
+		copied = before != 0 && before != now
 	}
 	if !copied {
 		return nil
@@ -192,13 +195,14 @@ func (n *Node) refuseCopy() {
 
 // processAt returns the process that answers as a node at an address, 0 where none does.
 func (n *Node) processAt(ctx context.Context, id, address string) uint64 {
-	// Without an id: the port knows other addresses of a node, and would ask there.
-	conn, err := n.links.To("", address)
+	probe := nodeport.NewProbes(n.net.Port)
+	defer probe.Close()
+	conn, err := probe.To("", address)
 	if err != nil || conn.Peer.From != id {
 		return 0
 	}
 	var p PeerStatus
-	if b, err := n.links.Ask(ctx, "", address, nodeport.OpStatus, nil); err != nil || p.decode(b) != nil {
+	if b, err := probe.Ask(ctx, "", address, nodeport.OpStatus, nil); err != nil || p.decode(b) != nil {
 		return 0
 	}
 	return p.Process

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/praetor-engine/praetor/cluster/datadir"
+	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/testenv"
 )
 
@@ -96,6 +97,18 @@ func testCopyIsRefused(t *testing.T, leads bool) {
 		t.Errorf("the log has %s for %s, want the original at %s", s.Address, cfg.NodeID, c.cfgs[i].Listen)
 	}
 	propose(t, c.nodes[i], "b")
+}
+
+// A copy that the leader cannot reach yet would get the address, and the original would then be refused.
+func TestARunningNodeKeepsItsAddress(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t, nil)
+	c.start(t, 0, 1, 2)
+	lead := c.leader(t)
+	original := c.cfgs[(lead+1)%3]
+	eventually(t, "a refusal that may be tried again", func() bool { // a busy original may not answer in time
+		return decision.KindOf(c.nodes[lead].checkMove(t.Context(), original.NodeID, original.Listen, "127.0.0.1:1")) == decision.KindUnavailable
+	})
 }
 
 // A copy of the leader that gives the others the original's address would win an election: they

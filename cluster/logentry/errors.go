@@ -17,10 +17,10 @@ var (
 
 // Reasons refine KindUnavailable for the API.
 const (
-	ReasonOverloaded = "overloaded" // too many proposals are pending
-	ReasonNotLeader  = "not_leader" // another node leads, or none is known
-	ReasonDiskFull   = "disk_full"  // of this node
-	ReasonLevel      = "level"      // a node's build is too old for the command
+	ReasonOverloaded = decision.ReasonOverloaded // too many proposals are pending
+	ReasonNotLeader  = "not_leader"              // another node leads, or none is known
+	ReasonDiskFull   = "disk_full"               // of this node
+	ReasonLevel      = "level"                   // a node's build is too old for the command
 
 	ReasonOtherCluster = "other_cluster" // this cluster is empty, and another one has this node as a member
 	ReasonCannotLead   = "cannot_lead"   // the leader stays: the node that shall lead is not fit for it

@@ -27,7 +27,7 @@ import (
 const (
 	frameHead = 21
 
-	// maxSmallFrame bounds every frame but a member's proposals.
+	// maxSmallFrame bounds every frame but a member's proposals and questions, and the answers to questions.
 	maxSmallFrame = 256 << 10
 	// maxFrame fits the largest command in an entry of its own.
 	maxFrame = logentry.MaxCommandBytes + 64

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/praetor-engine/praetor/cluster/logentry"
+	"github.com/praetor-engine/praetor/internal/decision"
 )
 
 // Times and bounds of a link.
@@ -52,6 +53,13 @@ type peerLink struct {
 func NewLinks(p *Port) *Links {
 	dial := func(id, address string) (net.Conn, Hello, error) { return p.dial(connNode, id, address, dialTimeout) }
 	return &Links{dial: dial, peers: make(map[string]*peerLink)}
+}
+
+// NewProbes returns links that call only the given address. The port does not note who answers there.
+func NewProbes(p *Port) *Links {
+	l := NewLinks(p)
+	l.dial = func(id, address string) (net.Conn, Hello, error) { return p.dialAt(connNode, id, address, dialTimeout) }
+	return l
 }
 
 // To returns the connection to a node, dialling when there is none. On an error
@@ -134,7 +142,9 @@ func (l *Links) Ask(ctx context.Context, id, address string, op byte, payload []
 	}
 	got := make(chan answer, 1)
 	call, err := conn.Send(op, timeLeft(ctx), payload, func(b []byte, err error) { got <- answer{b, err} })
-	if err != nil {
+	if op == OpAsk && decision.Overloaded(err) {
+		return nil, err
+	} else if err != nil {
 		return nil, logentry.Retry(err, "node %s at %s cannot be reached", id, address)
 	}
 	select {
@@ -160,8 +170,9 @@ func timeLeft(ctx context.Context) time.Duration {
 
 // Link is one connection, with many requests at a time.
 type Link struct {
-	conn net.Conn
-	Peer Hello // of the peer
+	conn  net.Conn
+	Peer  Hello       // of the peer
+	asked atomic.Bool // it has had an OpAsk, so the peer is a member
 
 	wmu sync.Mutex
 	w   *bufio.Writer
@@ -199,6 +210,9 @@ func (l *Link) Send(op byte, timeout time.Duration, payload []byte, done func([]
 	case len(l.calls) >= maxCalls:
 		l.mu.Unlock()
 		return 0, logentry.Unavailable(logentry.ReasonOverloaded, nil, "%d requests to node %s are under way, at most %d are allowed", maxCalls, l.Peer.From, maxCalls)
+	}
+	if op == OpAsk {
+		l.asked.Store(true)
 	}
 	l.last++
 	id = l.last
@@ -245,18 +259,24 @@ func (l *Link) heard(patience time.Duration) {
 	}
 }
 
+// admit bounds an answer before it is read.
+func (l *Link) admit(_ byte, size int) error {
+	if size <= maxSmallFrame {
+		return nil
+	}
+	if !l.asked.Load() {
+		return fmt.Errorf("frame: got an answer of %d bytes, want at most %d", size, maxSmallFrame)
+	}
+	l.heard(linkTimeout + time.Duration(size)*time.Second/slowestLink)
+	return nil
+}
+
 // read gives answers to their requests.
 func (l *Link) read() {
 	r := bufio.NewReader(l.conn)
-	small := func(_ byte, size int) error {
-		if size > maxSmallFrame {
-			return fmt.Errorf("frame: got an answer of %d bytes, want at most %d", size, maxSmallFrame)
-		}
-		return nil
-	}
 	for {
 		l.heard(linkTimeout)
-		f, err := readFrame(r, small)
+		f, err := readFrame(r, l.admit)
 		if err != nil {
 			l.fail(err)
 			return

@@ -18,8 +18,10 @@ const (
 	// replyTimeout is how long a peer may take to read an answer.
 	replyTimeout = 5 * time.Second
 	// maxRequests bounds the requests of one connection that are worked on, without its
-	// entries.
+	// entries and questions.
 	maxRequests = 64
+	// maxAnswers bounds the questions of one connection that are worked on. Up to maxCalls wait for that.
+	maxAnswers = 16
 	// maxForwards bounds the entries of one connection that wait for Raft.
 	maxForwards = 64
 )
@@ -44,10 +46,11 @@ type session struct {
 	wmu sync.Mutex
 	w   *bufio.Writer
 
-	ctx      context.Context // ends with the session
-	forwards chan frame
-	slots    chan struct{}
-	work     sync.WaitGroup
+	ctx                context.Context // ends with the session
+	forwards           chan frame
+	slots              chan struct{}
+	questions, answers chan struct{} // slots of OpAsk
+	work               sync.WaitGroup
 }
 
 // Serve works on the requests of one connection until it ends, and returns why.
@@ -56,6 +59,7 @@ func Serve(c net.Conn, peer string, h Handler) error {
 	s := &session{
 		handler: h, conn: c, peer: peer, w: bufio.NewWriter(c), ctx: ctx,
 		forwards: make(chan frame, maxForwards), slots: make(chan struct{}, maxRequests),
+		questions: make(chan struct{}, maxCalls), answers: make(chan struct{}, maxAnswers),
 	}
 	s.work.Go(s.appendForwards)
 	err := s.read()
@@ -92,13 +96,13 @@ func (s *session) read() error {
 	}
 }
 
-// admit bounds a frame before it is read: large ones are entries, and come from
+// admit bounds a frame before it is read: large ones are entries or questions, and come from
 // members only.
 func (s *session) admit(op byte, size int) error {
 	if size <= maxSmallFrame {
 		return nil
 	}
-	if op != OpPropose || !s.handler.IsMember(s.peer) {
+	if op != OpPropose && op != OpAsk || !s.handler.IsMember(s.peer) {
 		return fmt.Errorf("frame: got %d bytes for operation %d from node %s, want at most %d", size, op, s.peer, maxSmallFrame)
 	}
 	return s.conn.SetReadDeadline(time.Now().Add(idleTimeout + time.Duration(size)*time.Second/slowestLink))
@@ -106,22 +110,33 @@ func (s *session) admit(op byte, size int) error {
 
 // request works on a request, while others are read.
 func (s *session) request(f frame) {
+	slots := s.slots
+	if f.op == OpAsk && s.handler.IsMember(s.peer) {
+		slots = s.questions
+	}
 	select {
-	case s.slots <- struct{}{}:
+	case slots <- struct{}{}:
 	default:
-		s.reply(f.id, nil, logentry.Unavailable(logentry.ReasonOverloaded, nil, "%d requests of node %s are under way, at most %d are allowed", maxRequests, s.peer, maxRequests))
+		s.reply(f.id, nil, logentry.Unavailable(logentry.ReasonOverloaded, nil, "%d requests of node %s are under way, at most %d are allowed", cap(slots), s.peer, cap(slots)))
 		return
 	}
 	s.work.Go(func() {
-		defer func() { <-s.slots }()
+		defer func() { <-slots }()
 		ctx, cancel := context.WithTimeout(s.ctx, time.Duration(f.timeout)*time.Millisecond)
 		defer cancel()
+		if f.op == OpAsk {
+			s.answers <- struct{}{}
+			defer func() { <-s.answers }()
+		}
 		payload, err := s.handler.Handle(ctx, f.op, f.payload, s.peer)
 		s.reply(f.id, payload, err)
 	})
 }
 
 func (s *session) reply(id uint64, payload []byte, err error) {
+	if len(payload) > maxFrame { // the peer would end the connection, with all its other requests
+		err = fmt.Errorf("the answer has %d bytes, at most %d are allowed", len(payload), maxFrame)
+	}
 	f := frame{id: id, op: replyDone, payload: payload}
 	if err != nil {
 		f.op, f.payload = replyFailed, encodeFailure(err)

@@ -120,6 +120,15 @@ func Message(err error) string {
 	return err.Error()
 }
 
+// ReasonOverloaded is the reason of a request that a node refused because it has too many.
+const ReasonOverloaded = "overloaded"
+
+// Overloaded reports whether an error has that reason.
+func Overloaded(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Reason == ReasonOverloaded
+}
+
 // KindOf returns the kind of the first Error in err's chain, KindInternal when
 // there is none.
 func KindOf(err error) Kind {

@@ -13,11 +13,12 @@ import (
 // decisions have ended. An item is twice its length as a uvarint, with bit 0 set of a
 // part, and its bytes.
 type chunk struct {
-	slot  uint32 // its place among the chunks of its shard
-	data  []byte
-	next  int      // the first item that is not done with
-	parts []uint32 // hash table of the parts' places plus 1
-	known int      // parts in the table
+	slot   uint32 // its place among the chunks of its shard
+	serial uint64 // rises with each chunk of its shard
+	data   []byte
+	next   int      // the first item that is not done with
+	parts  []uint32 // hash table of the parts' places plus 1
+	known  int      // parts in the table
 
 	charges []charge // what it counts for tenants, until it is given back
 	opener  *usage   // for whom it was made, while decisions are added to it

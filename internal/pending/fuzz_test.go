@@ -17,7 +17,7 @@ func storeOfOne() (*Store, *Decision) {
 
 func allOf(s *Store) (b []byte) {
 	for part := range Parts {
-		b = s.AppendTenant(b, "t1", part)
+		b = s.AppendTenant(b, "t1", part, nil)
 	}
 	return b
 }

@@ -1,7 +1,9 @@
 package pending
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -20,26 +22,73 @@ const movedOutage = 0x40
 // Parts is in how many parts the decisions of a tenant are read.
 const Parts = shardCount
 
+// LevelPages is the level of the builds that send a part in pages.
+const LevelPages = 27
+
+// pageBytes is the size from which a page ends.
+const pageBytes = 1 << 20
+
+// Cursor is where a page of a part begins. The zero Cursor is before the first page, and after the last.
+type Cursor struct {
+	started   int64 // of the store; after a restart the part begins again
+	chunk, at uint64
+}
+
+// Append appends the cursor for another node.
+func (c Cursor) Append(b []byte) []byte {
+	return wire.AppendUvarint(wire.AppendUvarint(wire.AppendVarint(b, c.started), c.chunk), c.at)
+}
+
+// ReadCursor reads what Append wrote.
+func ReadCursor(r *wire.Reader) Cursor { return Cursor{r.Varint(), r.Uvarint(), r.Uvarint()} }
+
 // AppendTenant appends the decisions of a tenant that lie in one part, from the oldest of each
-// window on.
-func (s *Store) AppendTenant(b []byte, tenantID string, part int) []byte {
+// window on. With a cursor it appends one page, and moves the cursor.
+func (s *Store) AppendTenant(b []byte, tenantID string, part int, page *Cursor) []byte {
+	var from Cursor
+	started := s.clock.start.UnixNano()
+	if page != nil {
+		if page.started == started {
+			from = *page
+		}
+		*page = Cursor{}
+	}
 	sh := &s.shards[part%Parts]
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	for _, q := range sh.queues {
-		for _, c := range q.chunks {
-			for at := c.next; at < len(c.data); {
-				shared, _, to := c.head(at)
-				if !shared {
-					if v := viewOf(c, at); v.tenantID == tenantID && sh.knows(&v, c, at) {
-						b = v.appendAll(b, q.window, s.node)
+	for _, c := range sh.chunksFrom(from.chunk) {
+		for at := c.next; at < len(c.data); {
+			shared, _, to := c.head(at)
+			if !shared && (c.serial > from.chunk || uint64(at) >= from.at) {
+				if v := viewOf(c.chunk, at); v.tenantID == tenantID && sh.knows(&v, c.chunk, at) {
+					if b = v.appendAll(b, c.window, s.node); page != nil && len(b) >= pageBytes {
+						*page = Cursor{started, c.serial, uint64(to)}
+						return b
 					}
 				}
-				at = to
 			}
+			at = to
 		}
 	}
 	return b
+}
+
+type queuedChunk struct {
+	*chunk
+	window decision.Time
+}
+
+// chunksFrom returns the chunks in the order in which they were added, from a serial number on.
+func (sh *shard) chunksFrom(serial uint64) (all []queuedChunk) {
+	for _, q := range sh.queues {
+		for _, c := range q.chunks {
+			if c.serial >= serial {
+				all = append(all, queuedChunk{c, q.window})
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b queuedChunk) int { return cmp.Compare(a.serial, b.serial) })
+	return all
 }
 
 // knows reports whether a decision is the latest of its family with its id, and was not erased.

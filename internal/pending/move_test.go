@@ -1,14 +1,17 @@
 package pending
 
 import (
+	"bytes"
 	"errors"
 	"math"
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
+	"github.com/praetor-engine/praetor/internal/wire"
 )
 
 // Decisions of a tenant that moves are known at another node, with what happened to them, and
@@ -33,7 +36,7 @@ func TestMovedDecisions(t *testing.T) {
 	to.Remember(newDecision(to, begin+hour, rng)) // newer than those that come
 	for range 2 {                                 // twice is once
 		for part := range Parts {
-			moved, err := ReadMoved(string(from.AppendTenant(nil, "t1", part)), 7, "t1")
+			moved, err := ReadMoved(string(from.AppendTenant(nil, "t1", part, nil)), 7, "t1")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -95,7 +98,7 @@ func TestImpressionsMove(t *testing.T) {
 		t.Fatalf("Provisional() = %+v, want the silence of offer-2", got)
 	}
 	for part := range Parts {
-		moved, err := ReadMoved(string(from.AppendTenant(nil, "t1", part)), 7, "t1")
+		moved, err := ReadMoved(string(from.AppendTenant(nil, "t1", part, nil)), 7, "t1")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +121,7 @@ func TestMovedDecisionsEndInTime(t *testing.T) {
 	}
 	to.Remember(newDecision(to, now, rng))
 	for part := range Parts {
-		moved, _ := ReadMoved(string(from.AppendTenant(nil, "t1", part)), 7, "t1")
+		moved, _ := ReadMoved(string(from.AppendTenant(nil, "t1", part, nil)), 7, "t1")
 		to.Take(moved)
 	}
 	path := filepath.Join(t.TempDir(), "pending")
@@ -147,5 +150,24 @@ func TestTheQueuesOfAMoveEndWithTheirDecisions(t *testing.T) {
 	wantEnded(t, s, now+2*hour, 3600)
 	if got := len(s.shards[0].queues); got != 0 {
 		t.Errorf("got %d queues in a shard, want none", got)
+	}
+}
+
+func TestPagesHaveEachDecisionOnce(t *testing.T) {
+	options := Options{Node: "n1", Bytes: 1 << 30, TenantBytes: 1 << 30}
+	s, rng := New(options), rand.New(rand.NewPCG(1, 2))
+	for i := range 1500 {
+		d := newDecision(s, decision.Time(1_700_000_000_000+i), rng)
+		d.Window, d.Row = hour*decision.Time(1+i%3), decision.Row{{Name: "a", Kind: decision.Text, Text: strings.Repeat("x", 40_000)}}
+		s.Remember(d)
+	}
+	var pages [][]byte
+	for next := (Cursor{started: 1, chunk: 5}); next != (Cursor{}); { // at first that of an earlier process
+		pages = append(pages, s.AppendTenant(nil, "t1", 0, &next))
+		r := wire.NewReader(string(next.Append(nil)))
+		next = ReadCursor(&r)
+	}
+	if got, want := slices.Concat(pages...), s.AppendTenant(nil, "t1", 0, nil); len(pages) < 3 || !bytes.Equal(got, want) {
+		t.Errorf("got %d pages with %d bytes, want at least 3 with the %d of the whole part", len(pages), len(got), len(want))
 	}
 }

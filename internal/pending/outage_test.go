@@ -42,7 +42,7 @@ func TestAnOutageMarksItsDecisions(t *testing.T) {
 	}
 	want("after the outage", s)
 	for part := range Parts {
-		all, err := ReadMoved(string(s.AppendTenant(nil, d.TenantID, part)), d.Tenant, d.TenantID)
+		all, err := ReadMoved(string(s.AppendTenant(nil, d.TenantID, part, nil)), d.Tenant, d.TenantID)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -108,7 +108,10 @@ func AppendQuestions(b []byte, tenant uint32, tenantID string, asked []Question)
 	return b
 }
 
-// Answer answers another node.
+// maxAnswer bounds the bytes of an answer. Builds before level 27 read no more.
+const maxAnswer = 256 << 10
+
+// Answer answers another node: the first decisions, as many as fit into maxAnswer.
 func (s *Store) Answer(question string) ([]byte, error) {
 	r := wire.NewReader(question)
 	tenant, tenantID := uint32(r.Uvarint()), r.String()
@@ -131,6 +134,7 @@ func (s *Store) Answer(question string) ([]byte, error) {
 	seen := r.Len() > 0 && r.Bool()
 	var b []byte
 	for _, q := range asked {
+		begin := len(b)
 		m, bits := s.Seek(tenant, tenantID, &q), byte(0)
 		if m.Own {
 			bits = ownBit
@@ -154,16 +158,22 @@ func (s *Store) Answer(question string) ([]byte, error) {
 		if bits&seenBit != 0 {
 			b = command.AppendSeen(b, &m.Seen)
 		}
+		if begin > 0 && len(b) > maxAnswer {
+			return b[:begin], r.Close()
+		}
 	}
 	return b, r.Close()
 }
 
 // ReadAnswer reads the answer to a question for count decisions; those that the other
-// node does not remember have no ID.
+// node does not remember have no ID. It may have only the first ones, but at least one.
 func ReadAnswer(answer string, count int) ([]Match, error) {
 	all := make([]Match, count)
 	r := wire.NewReader(strings.Clone(answer))
 	for i := range all {
+		if i > 0 && r.Len() == 0 {
+			return all[:i], r.Close()
+		}
 		head := r.Byte()
 		known := head &^ (ownBit | seenBit | outageBit)
 		if known != unknown {

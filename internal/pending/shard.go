@@ -16,6 +16,7 @@ type shard struct {
 	older  map[place]place  // the next one with the same id, which is of another family
 	chunks []*chunk         // by slot; nil: free
 	queues []*queue
+	added  uint64 // chunks so far
 	spare  *chunk // the last one that was given back
 	_      [64]byte
 }
@@ -129,6 +130,8 @@ func (sh *shard) newChunk(q *queue, need int) (c *chunk) {
 
 // add gives a chunk a slot.
 func (sh *shard) add(c *chunk) {
+	sh.added++
+	c.serial = sh.added
 	sh.store.used.Add(int64(cap(c.data)) + partSlots*4)
 	for slot := range sh.chunks {
 		if sh.chunks[slot] == nil {

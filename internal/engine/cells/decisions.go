@@ -25,13 +25,13 @@ const (
 	rejoinedBegin = '^' // no decision begins with it
 )
 
-// pieceOf returns one part of a tenant's decisions at this node. With the number 0 it has no index.
-func pieceOf(s *pending.Store, progress *pending.Progress, number uint32, id string, part int) []byte {
+// pieceOf returns one part of a tenant's decisions at this node, or a page of it. With the number 0 it has no index.
+func pieceOf(s *pending.Store, progress *pending.Progress, number uint32, id string, part int, page *pending.Cursor) []byte {
 	var head []byte
 	if number != 0 {
 		head = wire.AppendUvarint([]byte{rejoinedBegin}, progress.Rejoined().Of(number))
 	}
-	if piece := s.AppendTenant(head, id, part); len(piece) > len(head) {
+	if piece := s.AppendTenant(head, id, part, page); len(piece) > len(head) {
 		return piece
 	}
 	return nil
@@ -63,7 +63,12 @@ func Answer(s *pending.Store, progress *pending.Progress, question []byte) ([]by
 		if r.Len() > 0 {
 			number = uint32(r.Uvarint())
 		}
-		return pieceOf(s, progress, number, id, int(part)), r.Close()
+		if r.Len() == 0 {
+			return pieceOf(s, progress, number, id, int(part), nil), r.Close()
+		}
+		page := pending.ReadCursor(&r)
+		piece := pieceOf(s, progress, number, id, int(part), &page)
+		return append(page.Append(nil), piece...), r.Close()
 	}
 	number, id := uint32(r.Uvarint()), r.String()
 	if r.Err() != nil {
@@ -87,12 +92,16 @@ func (s *Cells) Decisions(ctx context.Context, id string, write func(piece []byt
 	var named []loss.Loss
 	for _, member := range s.Node.Status().Members {
 		losses, unanswered := s.unreportedAt(ctx, member.ID)
-		for part := 0; part < pending.Parts && unanswered == nil; part++ {
+		var page pending.Cursor
+		for part := 0; part < pending.Parts && unanswered == nil; {
 			var all []byte
-			if all, unanswered = s.decisionsAt(ctx, member.ID, &t, part); unanswered == nil && len(all) > 0 {
+			if all, unanswered = s.decisionsAt(ctx, member.ID, &t, part, &page); unanswered == nil && len(all) > 0 {
 				if err := write(s.plainIfJoined(ctx, &t, all)); err != nil {
 					return err
 				}
+			}
+			if page == (pending.Cursor{}) {
+				part++
 			}
 		}
 		if unanswered != nil {
@@ -127,15 +136,36 @@ func (s *Cells) plainIfJoined(ctx context.Context, t *catalogue.Tenant, piece []
 
 var errUnjoined = errors.New("an outcome has no decision")
 
-func (s *Cells) decisionsAt(ctx context.Context, member string, t *catalogue.Tenant, part int) ([]byte, error) {
+// decisionsAt returns a page of a member's decisions, and moves the cursor.
+func (s *Cells) decisionsAt(ctx context.Context, member string, t *catalogue.Tenant, part int, page *pending.Cursor) ([]byte, error) {
 	question := wire.AppendString([]byte{core.AskMoving, byte(part)}, t.ID)
 	if s.Level() >= levelRejoined {
 		question = wire.AppendUvarint(question, uint64(t.Ordinal))
 	}
+	if s.Level() < pending.LevelPages {
+		return s.ask(ctx, member, question)
+	}
+	answer, err := s.ask(ctx, member, page.Append(question))
+	if err != nil {
+		return nil, err
+	}
+	r := wire.NewReader(string(answer))
+	*page = pending.ReadCursor(&r)
+	return []byte(r.Rest()), r.Err()
+}
+
+// ask tries a few times: one slow answer among hundreds must not lose a node's decisions. A piece may be taken twice.
+func (s *Cells) ask(ctx context.Context, member string, question []byte) (answer []byte, err error) {
+	const tries = 3
 	if member == s.NodeID {
 		return Answer(s.pending, s.progress, question)
 	}
-	return s.Node.AskMember(ctx, member, question)
+	for range tries {
+		if answer, err = s.Node.AskMember(ctx, member, question); decision.KindOf(err) != decision.KindUnavailable {
+			break
+		}
+	}
+	return answer, err
 }
 
 // members returns the ids of the members by their numbers.
@@ -182,7 +212,7 @@ func (s *Cells) take(ctx context.Context, t *catalogue.Tenant, decisions []byte)
 	for member, b := range others {
 		question := wire.AppendString(wire.AppendUvarint([]byte{core.AskTake}, uint64(t.Ordinal)), t.ID)
 		question = append(wire.AppendUvarint(append(question, rejoinedBegin), rejoined), b...)
-		if _, err := s.Node.AskMember(ctx, member, question); err != nil {
+		if _, err := s.ask(ctx, member, question); err != nil {
 			return err
 		}
 	}

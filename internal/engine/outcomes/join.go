@@ -70,12 +70,11 @@ func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, w *core.Write, 
 		}
 	}
 	if len(elsewhere) > 0 {
-		s.askElsewhere(ctx, t, elsewhere)
-	}
-	for i := range elsewhere {
-		if err := w.Take(joinedBytes(&elsewhere[i].best)); err != nil {
+		if err := s.askElsewhere(ctx, t, w.Budget, elsewhere); err != nil {
 			return nil, err
 		}
+	}
+	for i := range elsewhere {
 		take(&elsewhere[i])
 		o := elsewhere[i].outcome
 		if o.Lost() && !elsewhere[i].away {
@@ -234,12 +233,29 @@ func setMissing(field *string, value string) {
 	}
 }
 
-// askElsewhere asks the nodes that decided, each once for all outcomes. A decision whose
+// askElsewhere asks the nodes that decided, page by page. A decision whose
 // id the engine did not make may be any node's. So may one that
 // was made in the cluster that the tenant came from.
-func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, all []search) {
+func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, budget func(int) error, all []search) (failed error) {
 	var asking sync.WaitGroup
 	var mu sync.Mutex
+	// choose takes a page, and reports whether to ask for the next one.
+	choose := func(asked []*search, page []pending.Match, err error) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		failed = cmp.Or(failed, err)
+		for i := range page {
+			if asked[i].Choose(&asked[i].best, &page[i]); failed == nil && budget != nil {
+				failed = budget(joinedBytes(&page[i]))
+			}
+		}
+		if len(page) == 0 {
+			for _, q := range asked {
+				q.away = true
+			}
+		}
+		return failed == nil && len(page) > 0
+	}
 	members := s.Node.Status().Members
 	numbers := map[uint32]bool{}
 	for _, member := range members {
@@ -259,19 +275,21 @@ func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, all []s
 			continue
 		}
 		asking.Go(func() {
-			matches := s.askDecisions(ctx, t, member.ID, asked)
-			mu.Lock()
-			defer mu.Unlock()
-			for _, q := range asked[len(matches):] {
-				q.away = true
-			}
-			for i := range matches {
-				asked[i].Choose(&asked[i].best, &matches[i])
+			for len(asked) > 0 {
+				page, err := s.askDecisions(ctx, t, member.ID, asked[:min(len(asked), maxAsked)])
+				if !choose(asked, page, err) {
+					return
+				}
+				asked = asked[len(page):]
 			}
 		})
 	}
 	asking.Wait()
+	return failed
 }
+
+// maxAsked is how many decisions one question names.
+const maxAsked = 250
 
 // needsDecision reports whether an outcome with a client's id is worth a request to every node. An
 // experiment needs the decision's time, and a model that learns from silence whether that counted.
@@ -288,8 +306,8 @@ func (s *Outcomes) needsDecision(tenantID string, o *decision.Outcome) bool {
 }
 
 // askDecisions asks one node for the decisions of outcomes. One that does not answer
-// remembers none: it is down, and with it what it knew.
-func (s *Outcomes) askDecisions(ctx context.Context, t catalogue.Tenant, member string, asked []*search) []pending.Match {
+// remembers none: it is down, and with it what it knew. One that is only busy is an error.
+func (s *Outcomes) askDecisions(ctx context.Context, t catalogue.Tenant, member string, asked []*search) ([]pending.Match, error) {
 	questions := make([]pending.Question, len(asked))
 	for i, q := range asked {
 		questions[i] = q.Question
@@ -308,11 +326,13 @@ func (s *Outcomes) askDecisions(ctx context.Context, t catalogue.Tenant, member 
 	if err == nil {
 		var matches []pending.Match
 		if matches, err = pending.ReadAnswer(string(reply), len(questions)); err == nil {
-			return matches
+			return matches, nil
 		}
+	} else if decision.Overloaded(err) {
+		return nil, err
 	}
 	s.Log.Debug().Err(err).Str("node", member).Int("decisions", len(questions)).Msg("the node that decided does not answer; outcomes are recorded with what they bring")
-	return nil
+	return nil, nil
 }
 
 // answerAgain fills in what the answer to a repeated outcome names and the outcome does not,

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/client"
@@ -148,6 +149,8 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 			verdict = "the base"
 		case r.MixedSplits:
 			verdict = "none"
+		case r.Status == "completed" || r.Status == "archived":
+			verdict = strings.Replace(verdict, "no difference yet", "no difference shown", 1)
 		}
 		relative := "–"
 		if v.RelativeUplift != nil {
@@ -207,7 +210,7 @@ func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) erro
 		fmt.Fprintf(w, "\nleft out     %d outcomes of customers who answer far more often than others; --by-day has them\n", excess)
 	}
 	if open > 0 {
-		fmt.Fprintf(w, "\nopen         %d outcomes count when the reward windows of their decisions are over\n", open)
+		fmt.Fprintf(w, "\nopen         %d outcomes become samples one reward window after their decisions: the longest learningConfig.reward.window of the models\n", open)
 	}
 	split := "as it should be"
 	if r.SRM.Warning {

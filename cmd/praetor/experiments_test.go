@@ -123,3 +123,22 @@ func TestResultsShowUncountedValues(t *testing.T) {
 		}
 	}
 }
+
+func TestResultsOfAnEndedExperimentPromiseNoMore(t *testing.T) {
+	for _, c := range []struct {
+		status string
+		open   uint64
+		want   string
+	}{
+		{"active", 0, "no difference yet"},
+		{"completed", 0, "no difference shown"},
+		{"archived", 0, "no difference shown"},
+		{"active", 3, "learningConfig.reward.window"},
+	} {
+		var out strings.Builder
+		err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Status: c.status, Variants: []api.VariantResult{{Open: c.open}}})
+		if err != nil || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%s with %d open: got %q, %v, want %q", c.status, c.open, out.String(), err, c.want)
+		}
+	}
+}

@@ -5947,7 +5947,7 @@ components:
         recentShare: {type: [number, "null"], format: double, description: "of the rows of the last day; null: there are none"}
     StrongestOffer:
       type: object
-      description: the offer in whose rows the AUC is most above chance; absent if it is within four standard errors of 0.5 for all
+      description: of the offers whose outcomes clearly depend on the input (a G-test at four standard errors that allows for returning customers), the one with the greatest AUC above 0.5; absent if there is none. A rare value can decide an offer with an AUC close to 0.5
       required: [offerId, auc]
       properties:
         offerId: {type: string}

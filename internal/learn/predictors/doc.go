@@ -45,7 +45,8 @@
 // in the mean, and may have less. Without a pair it is 0.5.
 //
 // With several offers the same is measured in the rows of each of the 50 most frequent
-// ones, and the mean is reported as aucWithinOffers, the clearest one as strongestOffer.
+// ones, and the mean is reported as aucWithinOffers. strongestOffer has the greatest AUC of the
+// offers whose labels clearly depend on the bins (see dependence). That AUC can be close to 0.5.
 //
 // A number has a second AUC, that of the value itself (rankAuc): the probability
 // that a positive row's value is above a negative row's, one bin being a tie and
@@ -82,6 +83,7 @@
 // categories, the second counts. Nothing random: the same rows in the same order
 // give the same report. Memory does not grow with the rows: at most
 // Options.MaxPredictors fields with 64 KiB of numbers and 1280 values of at most
-// 128 bytes each, which is below 0.4 MiB for a field. A row costs a look-up and an
+// 128 bytes each, which is below 0.4 MiB for a field, and 16 KiB for each
+// of the 50 offers. A row costs a look-up and an
 // addition for each of its values in each scan, and allocates nothing.
 package predictors

@@ -36,6 +36,7 @@ func Measure(ctx context.Context, src learn.Source, o Options) (*Report, error) 
 	if len(m.seenOffers) > 1 {
 		m.offers = m.seenOffers.Frequent(1, maxOffers)
 		m.byOffer = make([]tally, len(m.offers))
+		m.customers = make([]customerGroups, len(m.offers))
 	}
 	for _, f := range m.fields {
 		if f.used {
@@ -46,6 +47,9 @@ func Measure(ctx context.Context, src learn.Source, o Options) (*Report, error) 
 	// counts are of the second.
 	if err := src.Scan(ctx, func(ex *learn.Example) error { m.count(ex); return nil }); err != nil {
 		return nil, err
+	}
+	for i := range m.customers {
+		m.designEffects = append(m.designEffects, m.customers[i].designEffect(&m.byOffer[i]))
 	}
 	return m.report(), nil
 }
@@ -63,9 +67,11 @@ type measurement struct {
 	first field
 	total tally
 
-	seenOffers encode.Counter
-	offers     []string // the most frequent ones, ascending; none if there is only one
-	byOffer    []tally
+	seenOffers    encode.Counter
+	offers        []string // the most frequent ones, ascending; none if there is only one
+	byOffer       []tally
+	customers     []customerGroups // by offer
+	designEffects []float64        // by offer, after the second scan
 }
 
 func newMeasurement(o Options) *measurement {
@@ -152,6 +158,7 @@ func (m *measurement) count(ex *learn.Example) {
 	if i, ok := slices.BinarySearch(m.offers, ex.OfferID); ok {
 		p.offer = i
 		m.byOffer[i].add(p)
+		m.customers[i].add(ex, p)
 	}
 	at := &m.first
 	for values, row := decision.Row(nil), ex.Row; len(row) > 0; {

@@ -2,7 +2,6 @@ package predictors
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strings"
 
@@ -70,18 +69,20 @@ func (m *measurement) summarise(dst []Predictor, f *field) []Predictor {
 // withinOffers returns the mean of a predictor's AUCs in the rows of each offer; nil without several offers.
 // The weight of an offer is about the inverse of its AUC's variance (van Elteren, 1960).
 //
-// The strongest offer is the one whose AUC is most above what chance gives, if any is.
+// The strongest offer has the greatest AUC above 0.5 of those whose labels clearly depend on the bins.
+// The AUC alone cannot show that: a rare flag moves it little, however much it decides.
 func (m *measurement) withinOffers(f *field, member int) (_ *float64, strongest *OfferAUC) {
 	const chance = 4 // standard errors; there are many offers and predictors
-	var mean, weights, most float64
+	mean, weights, most := 0.0, 0.0, 0.5
 	for i := range f.byOffer {
 		total := &m.byOffer[i]
 		weight := float64(total.positiveCount()) * (1 - share(total.positiveCount(), total.samples()))
-		own := auc(f.byOffer[i].of(member, total), total)
+		bins := f.byOffer[i].of(member, total)
+		own := auc(bins, total)
 		mean += weight * own
 		weights += weight
-		if above := own - 0.5 - chance/math.Sqrt(12*weight); above > most {
-			most, strongest = above, &OfferAUC{m.offers[i], own}
+		if own > most && dependence(bins, total, m.designEffects[i]) > chance {
+			most, strongest = own, &OfferAUC{m.offers[i], own}
 		}
 	}
 	if weights == 0 {

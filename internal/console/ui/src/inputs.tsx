@@ -15,6 +15,8 @@ const binName = (b: any): string =>
 
 /** An input that speaks for one offer and against another shows only within offers. */
 const strength = (p: any): number => Math.max(p.auc, p.aucWithinOffers ?? 0, p.strongestOffer?.auc ?? 0);
+/** The mean hides an offer that is far above it, or any offer if it looks like chance: a rare flag moves an AUC little. */
+const hidesOffer = (p: any): boolean => !!p.strongestOffer && (p.aucWithinOffers < 0.55 || p.strongestOffer.auc > p.aucWithinOffers + 0.05);
 const byOffer = (report: any): boolean => report.predictors.some((p: any) => p.aucWithinOffers != null);
 
 export function Inputs({ path }: { path: string }) {
@@ -33,7 +35,7 @@ export function Inputs({ path }: { path: string }) {
                   <tr>
                     <th scope="row"><button type="button" class="link" aria-expanded={open === id} onClick={() => setOpen(open === id ? "" : id)}>{field(id)}</button></th>
                     <td class="n">{auc(p.auc)}</td>
-                    {byOffer(d) && <td class="n">{auc(p.aucWithinOffers)}{p.strongestOffer?.auc > p.aucWithinOffers + 0.05 && <div class="quiet">{auc(p.strongestOffer.auc)} for {p.strongestOffer.offerId}</div>}</td>}
+                    {byOffer(d) && <td class="n">{auc(p.aucWithinOffers)}{hidesOffer(p) && <div class="quiet">{auc(p.strongestOffer.auc)} for {p.strongestOffer.offerId}</div>}</td>}
                     <td class="chart"><Bins bins={p.bins} mean={d.positiveRate} total={d} /></td>
                     <td class={"wide" + (drifted ? " warning" : " quiet")}>{drifted && <i aria-hidden="true">▲ </i>}{p.ofOffer ? "follows its choice" : moved(p.psi)}</td>
                   </tr>

@@ -92,6 +92,34 @@ func TestLargeExplanationsOfFewOffersTakeATurn(t *testing.T) {
 	a.wantTurn(t, func() int { return rank(2) }, func() int { return rank(fewExplained) })
 }
 
+func TestExplanationsOfLargeModelsTakeATurn(t *testing.T) {
+	long := strings.Repeat("x", 240)
+	for name, model := range map[string]string{
+		"many inputs":  `"logistic_regression","modelState":{"averages":{` + numbered(10_000, `"%d":1`) + `}}`,
+		"only missing": `"logistic_regression","modelState":{"weights":{` + numbered(1200, `"%d`+long+`":1`) + `}}`,
+		"online":       `"online_learner","modelState":{"weights":{` + numbered(1200, `"%d`+long+`":1`) + `}}`,
+		"rules":        `"scorecard","config":{"rules":[` + numbered(1000, `{"field":"a","operator":"gt","value":0,"points":1,"id":"%d`+long+`"}`) + `]}`,
+	} {
+		for _, c := range []struct{ route, body, media string }{
+			{"score", `{}`, mediaJSON},
+			{"score-offer-set", `{"offers":[{"id":"o"}]}`, mediaJSON},
+			{"score-batch", `{"rows":[{}]}`, mediaJSON},
+			{"score-batch", "{}\n", mediaNDJSON},
+		} {
+			t.Run(name+"/"+c.route, func(t *testing.T) {
+				a := startAPI(t)
+				a.create(`{"key":"m","name":"m","modelType":` + model + `}`)
+				score := func(explain string) func() int {
+					return func() int {
+						return a.testServer.do(post, "/api/v1/algorithm-models/m/"+c.route+"?explain="+explain, a.service, c.body, "Content-Type: "+c.media).status
+					}
+				}
+				a.wantTurn(t, score("false"), score("true"))
+			})
+		}
+	}
+}
+
 func TestScoresOfManyArmsTakeATurn(t *testing.T) {
 	for path, body := range map[string]string{
 		"/api/v1/algorithm-models/m/score":       `{}`,

@@ -168,7 +168,7 @@ func (rq *request) batchRow() {
 }
 
 // appendBatchScore scores the row in the score memory, at a time, appends its result and counts the
-// results. Many arms of a bandit, and a costly score, take a turn.
+// results. Many arms of a bandit, a large explanation and a costly score take a turn.
 func (rq *request) appendBatchScore(dst []byte, batch *scoring.Batch, index int, at engine.Moment, hasTurn bool) ([]byte, error) {
 	if hasTurn || !batch.Large(&rq.score.request, keepBytes) {
 		dst = rq.appendRowScore(dst, batch, index, at)

@@ -63,9 +63,9 @@ func (rq *request) inTurnIfLarge(handle handler) error {
 	return rq.inLargeTurn(handle)
 }
 
-// inLargeTurn calls handle in a turn. The arms that it scored are not held while the answer is sent.
+// inLargeTurn calls handle in a turn. Its arms and explanations are not held while the answer is sent.
 func (rq *request) inLargeTurn(handle handler) error {
-	defer func() { rq.score.answer.Arms = nil }()
+	defer rq.score.answer.DropLists()
 	return rq.inTurn(rq.server.turns, handle)
 }
 
@@ -152,7 +152,7 @@ func (s *Server) rank(rq *request) (err error) {
 	if req := &rq.score.request; !req.Explain || len(req.Offers) <= fewExplained {
 		return rq.inTurnIfLarge(func(rq *request) error { return rq.server.answerRanking(rq) })
 	}
-	return rq.inTurn(s.turns, s.answerRanking)
+	return rq.inLargeTurn(s.answerRanking)
 }
 
 // fewExplained is how many offers are explained without a turn. Each explanation is as large

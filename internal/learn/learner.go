@@ -89,7 +89,12 @@ type InputView interface {
 	// AppendUnknown appends, in ascending order, the names of the inputs for which the row has a value
 	// that the view does not know: a text where it reads numbers, or a category that it has not learned.
 	AppendUnknown(dst []string, row decision.Row) []string
+	// ExplainedBytes sums NameBytes over all that an explained score can name. It does not allocate.
+	ExplainedBytes() int
 }
+
+// NameBytes is about what an input or a rule takes of an answer: it is explained, and listed as missing.
+func NameBytes(name string) int { return 64 + 2*len(name) }
 
 // SharingView is a view that scores many offers for one customer without computing
 // anew each time what the customer's own fields add.

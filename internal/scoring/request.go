@@ -40,7 +40,7 @@ type Request struct {
 	Offer  Offer
 	Offers []Offer // of Rank: the offers to rank
 	Valued bool    // the offers have values: their rank is by score × value
-	// MaxExplained bounds the bytes of a ranking's explanations, or of the arms of a score; 0 is MaxAnswer
+	// MaxExplained bounds the bytes of explanations and missing inputs, or of the arms of a score; 0 is MaxAnswer
 	// for a ranking, and no bound for a score. Beyond it the error is ErrAnswerTooLarge, and there is no decision.
 	// With a bound, explanations that take long have that error too.
 	MaxExplained int
@@ -104,6 +104,15 @@ type Answer struct {
 
 	remembered pending.Decision
 	room       int // bytes that further explanations of a ranking may take; negative: too many
+}
+
+// DropLists frees the parts of the answer that can be as large as the model.
+func (a *Answer) DropLists() {
+	a.Arms, a.Missing, a.Result.Explanations, a.result.Explanations = nil, nil, nil, nil
+	clear(a.spare)
+	for i := range a.Ranked {
+		a.Ranked[i].Explanations, a.Ranked[i].Reasons = nil, nil
+	}
 }
 
 // OfferScore is one offer's place in a ranking.

@@ -138,10 +138,18 @@ func (m *Model) explanationCost(req *Request) (steps int64, bytes int) {
 	return 0, 0
 }
 
+// explainedBytes returns about how large one explanation and the missing inputs are, if the request asks for them.
+func (m *Model) explainedBytes(req *Request) int {
+	if view, ok := m.View.(learn.InputView); ok && req.Explain {
+		return view.ExplainedBytes()
+	}
+	return 0
+}
+
 // costly reports whether the explanations of n offers take many steps, or more memory than most.
 func (m *Model) costly(req *Request, n, most int) bool {
 	steps, bytes := m.explanationCost(req)
-	return steps*int64(n) > manySteps || bytes > most
+	return steps*int64(n) > manySteps || bytes > most || m.explainedBytes(req) > most
 }
 
 // rankingCost returns the most steps that the scores of a request's offers take.

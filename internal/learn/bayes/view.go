@@ -47,6 +47,14 @@ type table struct {
 
 func (v *view) AppendInputs(dst []string) []string { return append(dst, v.names...) }
 
+// ExplainedBytes implements learn.InputView.
+func (v *view) ExplainedBytes() (n int) {
+	for i := range v.names {
+		n += learn.NameBytes(v.names[i])
+	}
+	return n
+}
+
 func (v *view) AppendUnknown(dst []string, row decision.Row) []string {
 	return encode.AppendUnknown(dst, row, len(v.names), func(k int) string { return v.names[k] },
 		func(k int, value *decision.Field) bool { return v.tables[k].knows(value) })

@@ -134,6 +134,14 @@ func (f *forest) AppendInputs(dst []string) []string {
 	return dst
 }
 
+// ExplainedBytes implements learn.InputView.
+func (f *forest) ExplainedBytes() (n int) {
+	for i := range f.inputs.fields {
+		n += learn.NameBytes(f.inputs.fields[i].name)
+	}
+	return n
+}
+
 func (f *forest) AppendUnknown(dst []string, row decision.Row) []string {
 	fields := f.inputs.fields
 	return encode.AppendUnknown(dst, row, len(fields), func(k int) string { return fields[k].name },

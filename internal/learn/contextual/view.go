@@ -216,6 +216,17 @@ func (v *view) AppendInputs(dst []string) []string {
 	return dst
 }
 
+// ExplainedBytes implements learn.InputView.
+func (v *view) ExplainedBytes() (n int) {
+	for i := range v.customer.inputs {
+		n += learn.NameBytes(v.customer.inputs[i].name)
+	}
+	for i := range v.traits.inputs {
+		n += learn.NameBytes(v.traits.inputs[i].name)
+	}
+	return n
+}
+
 // AppendUnknown implements learn.InputView.
 func (v *view) AppendUnknown(dst []string, row decision.Row) []string {
 	e := &v.customer

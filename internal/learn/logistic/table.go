@@ -167,6 +167,17 @@ func (t *table) AppendInputs(dst []string) []string {
 	return dst
 }
 
+// ExplainedBytes implements learn.InputView.
+func (t *table) ExplainedBytes() (n int) {
+	for i := range t.fields {
+		n += learn.NameBytes(t.fields[i].name)
+	}
+	for i := range t.crossed.Pairs {
+		n += learn.NameBytes(t.crossed.Pairs[i].Name)
+	}
+	return n
+}
+
 func (t *table) AppendUnknown(dst []string, row decision.Row) []string {
 	return encode.AppendUnknown(dst, row, len(t.fields), func(k int) string { return t.fields[k].name },
 		func(k int, v *decision.Field) bool { return t.fields[k].knows(v) })

@@ -37,6 +37,17 @@ func (v *view) AppendInputs(dst []string) []string {
 	return dst
 }
 
+// ExplainedBytes implements learn.InputView.
+func (v *view) ExplainedBytes() (n int) {
+	for i := range v.fields {
+		n += learn.NameBytes(v.fields[i].name)
+	}
+	for i := range v.crossed.Pairs {
+		n += learn.NameBytes(v.crossed.Pairs[i].Name)
+	}
+	return n
+}
+
 func (v *view) AppendUnknown(dst []string, row decision.Row) []string {
 	return encode.AppendUnknown(dst, row, len(v.fields), func(k int) string { return v.fields[k].name },
 		func(k int, value *decision.Field) bool {

@@ -84,6 +84,17 @@ func (s *Scorecard) AppendInputs(dst []string) []string {
 	return dst
 }
 
+// ExplainedBytes implements learn.InputView.
+func (s *Scorecard) ExplainedBytes() (n int) {
+	for i := range s.fields {
+		n += learn.NameBytes(s.fields[i].name)
+	}
+	for i := range s.names {
+		n += learn.NameBytes(s.names[i])
+	}
+	return n
+}
+
 // AppendUnknown names the fields with a value of a type that none of their rules can read.
 func (s *Scorecard) AppendUnknown(dst []string, row decision.Row) []string {
 	return encode.AppendUnknown(dst, row, len(s.fields), func(k int) string { return s.fields[k].name },

@@ -46,8 +46,10 @@ func NewClient(o Options) (*Client, error) {
 func (c *Client) pool(owner string) *http.Client {
 	pool, known := c.pools.Load(owner)
 	if !known {
+		t, late := c.transport.Clone(), make(lateDials, maxLateDials)
+		t.DialContext, t.DialTLSContext = late.bound(t.DialContext), late.bound(t.DialTLSContext)
 		pool, _ = c.pools.LoadOrStore(strings.Clone(owner), &http.Client{
-			Transport:     c.transport.Clone(),
+			Transport:     t,
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		})
 	}
@@ -118,7 +120,7 @@ func (c *Client) Do(ctx context.Context, r *Request) (*Response, error) {
 	}
 	call, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(call, r.Method, u.String(), bytes.NewReader(r.Body))
+	req, err := http.NewRequestWithContext(context.WithValue(call, callEnd{}, call.Done()), r.Method, u.String(), bytes.NewReader(r.Body))
 	if err != nil {
 		return nil, failure(ReasonURL, "the endpoint's URL may not be called", err)
 	}

@@ -415,3 +415,40 @@ func BenchmarkScorer(b *testing.B) {
 		}
 	}
 }
+
+func TestFewHandshakesOutliveTheirCalls(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	c := newClient(t, Options{Allow: []string{"127.0.0.1"}})
+	const calls, late = 40, maxLateDials
+	closed, tooLate := make(chan struct{}, calls), time.After(handshakeTimeout-time.Second)
+	for range calls {
+		ctx, cancel := context.WithCancel(t.Context())
+		go func() {
+			_, _ = c.Do(ctx, &Request{Method: http.MethodGet, URL: "https://" + l.Addr().String(), Timeout: time.Minute})
+		}()
+		conn, err := l.Accept()
+		cancel()
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { conn.Close() })
+		go func() {
+			_, _ = io.Copy(io.Discard, conn)
+			closed <- struct{}{}
+		}()
+	}
+	for i := range calls - late {
+		select {
+		case <-closed:
+		case <-tooLate:
+			t.Fatalf("got %d open connections, want %d", calls-i, late)
+		}
+	}
+	if len(closed) > 0 {
+		t.Errorf("got %d open connections, want %d for the next calls", late-len(closed), late)
+	}
+}

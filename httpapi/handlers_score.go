@@ -271,7 +271,7 @@ func (rq *request) offer() (o scoring.Offer, hasValue bool) {
 		o.ID = rq.str(1, maxName)
 		return o, false
 	}
-	if !rq.enterObject() {
+	if rq.score.byID && !rq.expect('{', "a string or an object") || !rq.enterObject() {
 		return o, false
 	}
 	for rq.nextField() {

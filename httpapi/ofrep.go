@@ -158,12 +158,21 @@ func (rq *request) appendFlag(dst []byte, key string, f *flag) []byte {
 	dst = append(strconv.AppendInt(dst, int64(v.Variant+1), 10), `","metadata":{"optimization_id":"`...)
 	dst = append(append(dst, o.ID...), `","model_id":"`...)
 	dst = append(append(dst, o.Model.ID...), `","is_holdout":`...)
-	dst = jsontext.AppendNumber(strconv.AppendBool(dst, v.Holdout), "propensity", v.Propensity)
+	dst = appendFlagPropensity(strconv.AppendBool(dst, v.Holdout), v.Propensity)
 	if o.PublicServe && !rq.score.request.DryRun {
 		dst = append(dst, `,"reward_token":"`...)
 		dst = append(rq.server.engine.Optimizations.AppendRewardToken(dst, o, rq.serve.visitor, rq.server.clusterTime()), '"')
 	}
 	return append(dst, '}', '}')
+}
+
+// appendFlagPropensity never writes an integer: getDouble of the Java SDK gives null for one.
+func appendFlagPropensity(dst []byte, p float64) []byte {
+	dst = jsontext.AppendNumber(dst, "propensity", p)
+	if p == 0 || p == 1 {
+		dst = append(dst, ".0"...)
+	}
+	return dst
 }
 
 // evaluateFamily answers with the offer that the family's model ranks first of those in
@@ -213,7 +222,7 @@ func (s *Server) evaluateFamily(rq *request, family string) error {
 		dst = jsontext.AppendText(dst, "decisionId", a.DecisionID)
 	}
 	if propensity > 0 {
-		dst = jsontext.AppendNumber(dst, "propensity", propensity)
+		dst = appendFlagPropensity(dst, propensity)
 	}
 	if len(req.Offers) > 0 && a.Ranked[0].Degraded {
 		dst = append(dst, `,"degraded":true`...)

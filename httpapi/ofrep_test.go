@@ -79,6 +79,12 @@ func TestFlagOfFamily(t *testing.T) {
 		t.Fatalf("got %+v, want one of the offers", f)
 	}
 	a.must(201, post, "/api/v1/respond", a.service, fmt.Sprintf(`{"decisionId":%q,"outcome":"accept"}`, f.Metadata.DecisionID))
+	if r := a.do(post, prefixOFREP+"/"+family, a.service, `{"context":{"targetingKey":"c","offers":["o1"]}}`); !strings.Contains(string(r.body), `"propensity":1.0}`) {
+		t.Errorf("one offer: got %s, want a propensity of 1.0", r.body)
+	}
+	if f := a.flag(400, a.service, family, `{"targetingKey":"c","offers":[1,2]}`); !strings.Contains(f.ErrorDetails, "a string or an object") {
+		t.Errorf("numbers as offers: got %q, want both forms of an offer", f.ErrorDetails)
+	}
 	// The bandit has an arm now.
 	if f := a.flag(200, a.service, family, `{"targetingKey":"c2","flags":null}`); f.Value == nil {
 		t.Errorf("without offers: got %+v", f)

@@ -9,7 +9,7 @@ import (
 // Tenants share queues, and a queue ends in order. So a decision whose tenant cannot record silence
 // now is set aside: it is copied to a queue of that tenant, and the others go on.
 
-// asideChunk is the size of the chunks of such a queue. It has few decisions as a rule.
+// asideChunk is the size of the first chunk of such a queue. It has few decisions as a rule.
 const asideChunk = 8 << 10
 
 // maxAside is how long after its window a decision with the mark of an outage waits, in milliseconds. It

@@ -171,3 +171,22 @@ func TestPagesHaveEachDecisionOnce(t *testing.T) {
 		t.Errorf("got %d pages with %d bytes, want at least 3 with the %d of the whole part", len(pages), len(got), len(want))
 	}
 }
+
+// Decisions share the attributes of their offers only within a chunk.
+func TestMovedDecisionsShareTheirOffers(t *testing.T) {
+	from, to, rng := emptyStore(), emptyStore(), rand.New(rand.NewPCG(1, 2))
+	var offers []Offer
+	for i := range 20 {
+		offers = append(offers, Offer{ID: string(rune('a' + i)), Attributes: decision.Row{{Name: "text", Kind: decision.Text, Text: strings.Repeat("x", 250)}}})
+	}
+	now := to.Now().At
+	for range 10_000 {
+		d := newDecision(from, now, rng)
+		d.Offers = offers
+		from.Remember(d)
+		to.Take([]Moved{{Decision: *d}})
+	}
+	if got, was := to.Stats(), from.Stats(); got.Decisions != was.Decisions || got.Bytes > 3*was.Bytes {
+		t.Errorf("got %+v after a move, want about %+v", got, was)
+	}
+}

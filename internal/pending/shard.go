@@ -31,7 +31,7 @@ type queueKey struct {
 	marked bool          // they had the mark of an outage when they were set aside
 }
 
-// small reports whether the queue has chunks of asideChunk.
+// small reports whether the queue begins with a chunk of asideChunk.
 func (k *queueKey) small() bool { return k.aside != 0 || k.moved != 0 }
 
 // queue is the decisions of one window.
@@ -117,9 +117,11 @@ func (q *queue) last() *chunk {
 
 // newChunk returns an empty chunk with room for a record.
 func (sh *shard) newChunk(q *queue, need int) (c *chunk) {
-	size := asideChunk
-	if !q.small() {
-		size, c, sh.spare = sh.store.chunkSize(), sh.spare, nil
+	size := sh.store.chunkSize()
+	if q.small() { // its chunks double: each has the shared parts again, which can fill a small one
+		size = max(min(max(asideChunk, need)<<min(len(q.chunks), 5), size), asideChunk)
+	} else {
+		c, sh.spare = sh.spare, nil
 	}
 	if c == nil || cap(c.data) < need {
 		c = &chunk{data: make([]byte, 0, max(size, need)), parts: make([]uint32, partSlots)}

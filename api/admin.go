@@ -8,6 +8,7 @@ import (
 type LostDecisions struct {
 	NodeID string `json:"nodeId,omitempty"` // in the old cluster; empty: it was removed
 	OpenAt Time   `json:"openAt"`           // those that were open then, or made later
+	NoRoom bool   `json:"noRoom,omitempty"` // the node is of the new cluster, and had no memory for some
 }
 
 // MoveLosses is what a cluster has learned that a tenant comes without.

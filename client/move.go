@@ -44,13 +44,13 @@ func (c *Tenants) Copy(ctx context.Context, id, of string, after uint64, to *Ten
 // HandOver is Copy of the decisions. It returns those that were lost during the move, unless the
 // other cluster knew of them.
 func (c *Tenants) HandOver(ctx context.Context, id string, to *Tenants, opts ...Option) ([]api.LostDecisions, error) {
-	var losses api.MoveLosses
-	_, err := c.copy(ctx, id, CopyDecisions, 0, to, opts, &losses)
-	return losses.LostDecisions, err
+	var lost []api.LostDecisions
+	_, err := c.copy(ctx, id, CopyDecisions, 0, to, opts, &lost)
+	return lost, err
 }
 
-// copy reads into out what the other cluster answers to the pieces.
-func (c *Tenants) copy(ctx context.Context, id, of string, after uint64, to *Tenants, opts []Option, out any) (position uint64, err error) {
+// copy appends to lost, if that is not nil, what the other cluster answers to the pieces.
+func (c *Tenants) copy(ctx context.Context, id, of string, after uint64, to *Tenants, opts []Option, lost *[]api.LostDecisions) (position uint64, err error) {
 	r, w := io.Pipe()
 	go func() {
 		query := url.Values{"of": {of}, "after": {strconv.FormatUint(after, 10)}}
@@ -75,8 +75,12 @@ func (c *Tenants) copy(ctx context.Context, id, of string, after uint64, to *Ten
 			into = CopyAll
 			position, _ = binary.Uvarint(piece)
 		}
-		if err := to.do(ctx, call{method: http.MethodPost, path: pathTo(tenantsPath, id, "import"), query: url.Values{"of": {into}}, body: piece}, opts, out); err != nil {
+		var losses api.MoveLosses
+		if err := to.do(ctx, call{method: http.MethodPost, path: pathTo(tenantsPath, id, "import"), query: url.Values{"of": {into}}, body: piece}, opts, &losses); err != nil {
 			return 0, err
+		}
+		if lost != nil {
+			*lost = append(*lost, losses.LostDecisions...)
 		}
 	}
 }

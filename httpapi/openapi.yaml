@@ -6736,7 +6736,7 @@ components:
       properties:
         lostDecisions:
           type: array
-          description: the nodes of the old cluster whose pending decisions did not move with the tenant
+          description: the nodes whose pending decisions did not move with the tenant
           items: {$ref: "#/components/schemas/LostDecisions"}
     LostDecisions:
       type: object
@@ -6744,6 +6744,7 @@ components:
       properties:
         nodeId: {type: string, description: left out for a node that was removed}
         openAt: {type: string, format: date-time, description: "the node's decisions that were open at this time, or made later, are lost"}
+        noRoom: {type: boolean, description: "the node is of the new cluster, and had no memory for some of the decisions"}
     TenantMove:
       type: object
       required: [place]

@@ -66,6 +66,10 @@ func (c *tenantsMove) Run(ctx context.Context, env *environment) error {
 // warnOfLosses says which decisions did not move.
 func warnOfLosses(env *environment, lost []api.LostDecisions) {
 	for _, l := range lost {
+		if l.NoRoom {
+			fmt.Fprintf(env.err, "warning: node %s of the new cluster had no room (--decision-tenant-bytes, --decision-bytes): some decisions that waited for outcomes at %s or later did not move\n", l.NodeID, l.OpenAt)
+			continue
+		}
 		fmt.Fprintf(env.err, "warning: node %s of the old cluster crashed or did not answer: its decisions that waited for outcomes at %s or later did not move\n", cmp.Or(l.NodeID, "(removed)"), l.OpenAt)
 	}
 	if len(lost) > 0 {

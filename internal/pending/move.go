@@ -186,7 +186,8 @@ func (d *Moved) Append(b []byte) []byte {
 const movedSpans = 32
 
 // Take remembers decisions that came from another cluster, but for those that are known.
-func (s *Store) Take(all []Moved) {
+// It reports whether there was no room for some.
+func (s *Store) Take(all []Moved) (full bool) {
 	now := s.Now()
 	for i := range all {
 		if d := &all[i]; !s.has(&d.Decision) {
@@ -195,9 +196,12 @@ func (s *Store) Take(all []Moved) {
 			if flags != d.flags {
 				flags |= flagOutage
 			}
-			s.remember(&d.Decision, flags, 1+max(d.At-d.Steps, now.Steady()-d.Window)/max(d.Window/movedSpans, 1))
+			if !s.remember(&d.Decision, flags, 1+max(d.At-d.Steps, now.Steady()-d.Window)/max(d.Window/movedSpans, 1)) {
+				full = true
+			}
 		}
 	}
+	return full
 }
 
 func (s *Store) has(d *Decision) (ok bool) {

@@ -180,12 +180,15 @@ func (s *Store) Remember(d *Decision) {
 	s.remember(d, flags, 0)
 }
 
-func (s *Store) remember(d *Decision, flags byte, moved decision.Time) {
+func (s *Store) remember(d *Decision, flags byte, moved decision.Time) bool {
 	u := s.account(d.Tenant)
-	hash := hashOf(d.Tenant, d.ID)
-	if len(d.Offers) == 0 || d.Window <= 0 || !sampled(hash, s.level(u)) || tooLarge(d) {
+	hash, level := hashOf(d.Tenant, d.ID), s.level(u)
+	if moved != 0 && level < noRoom { // early outcomes have counted, so a sample would be biased
+		level = 0
+	}
+	if len(d.Offers) == 0 || d.Window <= 0 || !sampled(hash, level) || tooLarge(d) {
 		s.passed.Add(1)
-		return
+		return false
 	}
 	r := s.encode.Get().(*record)
 	r.encode(d, s.node)
@@ -193,6 +196,7 @@ func (s *Store) remember(d *Decision, flags byte, moved decision.Time) {
 	s.shards[hash%shardCount].put(keyOf(d.Tenant, d.ID), d.Window, moved, r, u)
 	s.encode.Put(r)
 	s.remembered.Add(1)
+	return true
 }
 
 // maxFeatures bounds the bytes that an outcome takes from its decision. So a small request cannot

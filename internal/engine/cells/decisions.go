@@ -75,12 +75,19 @@ func Answer(s *pending.Store, progress *pending.Progress, question []byte) ([]by
 		return nil, r.Err()
 	}
 	all, rejoined, err := readPiece(r.Rest(), number, id)
-	if err == nil {
-		s.Take(all)
-		progress.Rewind(number, rejoined)
+	if err != nil {
+		return nil, err
 	}
-	return nil, err
+	full := s.Take(all)
+	progress.Rewind(number, rejoined)
+	if full {
+		return []byte(answerFull), nil
+	}
+	return nil, nil
 }
+
+// answerFull is the answer of a node that had no room for some decisions of a piece.
+const answerFull = "full"
 
 // Decisions calls write with the decisions of a tenant that wait for outcomes, on all nodes, and
 // then with the losses of decisions. A node that does not answer is such a loss.
@@ -186,15 +193,15 @@ func (s *Cells) TakeDecisions(ctx context.Context, id string, piece []byte) ([]a
 	if len(piece) > 0 && piece[0] == lossesBegin {
 		return s.takeLosses(ctx, t.ID, piece)
 	}
-	return nil, s.take(ctx, &t, piece)
+	return s.take(ctx, &t, piece)
 }
 
 // take gives each decision to the node that its outcome will be looked for at: to the one that its
 // id names, or it stays here.
-func (s *Cells) take(ctx context.Context, t *catalogue.Tenant, decisions []byte) error {
+func (s *Cells) take(ctx context.Context, t *catalogue.Tenant, decisions []byte) ([]api.LostDecisions, error) {
 	all, rejoined, err := readPiece(string(decisions), t.Ordinal, t.ID)
 	if err != nil {
-		return decision.Errorf(decision.KindBadRequest, "the decisions cannot be read: %v", err)
+		return nil, decision.Errorf(decision.KindBadRequest, "the decisions cannot be read: %v", err)
 	}
 	members := s.members()
 	var own []pending.Moved
@@ -207,14 +214,19 @@ func (s *Cells) take(ctx context.Context, t *catalogue.Tenant, decisions []byte)
 			others[to] = all[i].Append(others[to])
 		}
 	}
-	s.pending.Take(own)
+	var full []string
+	if s.pending.Take(own) {
+		full = append(full, s.NodeID)
+	}
 	s.progress.Rewind(t.Ordinal, rejoined)
 	for member, b := range others {
 		question := wire.AppendString(wire.AppendUvarint([]byte{core.AskTake}, uint64(t.Ordinal)), t.ID)
 		question = append(wire.AppendUvarint(append(question, rejoinedBegin), rejoined), b...)
-		if _, err := s.ask(ctx, member, question); err != nil {
-			return err
+		if answer, err := s.ask(ctx, member, question); err != nil {
+			return nil, err
+		} else if string(answer) == answerFull {
+			full = append(full, member)
 		}
 	}
-	return nil
+	return s.reportFull(ctx, t.ID, full, all)
 }

@@ -100,3 +100,27 @@ func (s *Cells) takeLosses(ctx context.Context, id string, piece []byte) (taken 
 	}
 	return taken, nil
 }
+
+// reportFull replicates that members had no room for decisions of a piece, and returns the losses that are new.
+func (s *Cells) reportFull(ctx context.Context, id string, members []string, piece []pending.Moved) (taken []api.LostDecisions, err error) {
+	now := s.pending.Now().At
+	firstEnd, newest := now, decision.Time(0)
+	for i := range piece {
+		firstEnd, newest = min(firstEnd, piece[i].At+piece[i].Window), max(newest, piece[i].At)
+	}
+	for _, member := range members {
+		l := loss.Loss{Node: decision.NodeNumber(member), TenantID: id, Through: firstEnd - loss.Lag, Started: max(now, newest), Members: s.MemberNumbers()}
+		if slices.ContainsFunc(core.Part[*loss.List](s.Core).Of(id), func(k loss.Loss) bool {
+			return k.Node == l.Node && k.TenantID == id && k.Outage == 0 && k.Through < firstEnd && k.Started >= newest
+		}) {
+			continue
+		}
+		if _, _, err := core.Do[machine.Nothing](ctx, s.Core, &command.Header{Kind: loss.KindReport, Level: loss.LevelMoved}, l); err != nil {
+			return nil, err
+		}
+		s.Log.Warn().Str("tenant", id).Str("member", member).
+			Msg("a node has no room for the pending decisions of a tenant that moves in (--decision-tenant-bytes, --decision-bytes); experiments and trainings of models that learn from silence leave them out")
+		taken = append(taken, api.LostDecisions{NodeID: member, OpenAt: l.Through, NoRoom: true})
+	}
+	return taken, nil
+}

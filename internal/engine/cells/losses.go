@@ -41,7 +41,7 @@ func (s *Cells) unreportedAt(ctx context.Context, member string) (all []loss.Los
 	if s.Level() < loss.LevelMoved {
 		return nil, nil
 	}
-	answer, err := s.Node.AskMember(ctx, member, []byte{core.AskLost})
+	answer, err := s.ask(ctx, member, []byte{core.AskLost})
 	if err == nil {
 		err = json.Unmarshal(answer, &all)
 	}

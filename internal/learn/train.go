@@ -172,10 +172,14 @@ func (p *Passes[M]) Fit(ctx context.Context, opts *TrainOptions) (m M, metrics M
 	return m, metrics, nil
 }
 
+// unfinishedGain is the share of the loss from which a training that has used all its passes warns.
+const unfinishedGain = 0.01
+
 // holdout returns the metrics on the held-out rows and the number of passes after which
 // they were best.
 func (p *Passes[M]) holdout(ctx context.Context, opts *TrainOptions) (best Metrics, passes int, err error) {
 	m := p.New(p.Fitting)
+	var halfway float64
 	for pass := 1; pass <= p.Epochs && pass <= passes+patience; pass++ {
 		if err := p.Epoch(ctx, m, p.Fitting); err != nil {
 			return best, 0, err
@@ -185,6 +189,13 @@ func (p *Passes[M]) holdout(ctx context.Context, opts *TrainOptions) (best Metri
 			best, passes = now, pass
 		}
 		opts.Report(p.Read + (p.Measured-p.Read)*float64(pass)/float64(p.Epochs))
+		if pass == p.Epochs/2 {
+			halfway = best.LogLoss
+		}
+	}
+	if gain := 1 - best.LogLoss/halfway; passes == p.Epochs && gain > unfinishedGain {
+		best.Warnings = append(best.Warnings, fmt.Sprintf("the model was still learning after its %d passes: the second half of them lowered the held-out log-loss by %.1f %%. "+
+			"Scores may be too close to each other; raise config.epochs about tenfold", passes, 100*gain))
 	}
 	return best, passes, nil
 }

@@ -39,7 +39,7 @@ func Train(ctx context.Context, spec learn.Spec, src learn.Source, opts learn.Tr
 	if err != nil {
 		return learn.Trained{}, err
 	}
-	metrics.Warnings = t.warnings
+	metrics.Warnings = append(t.warnings, metrics.Warnings...)
 	state := t.d.fold(t.m).append(nil)
 	if _, err := decodeState(string(state)); err != nil { // a number that is not finite
 		return learn.Trained{}, &decision.Error{

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -396,6 +397,19 @@ func TestL1LeavesTheFieldsOfAPair(t *testing.T) {
 	for _, l := range []learn.Learner{&learner{tab}, mustNew(t, string(exported))} {
 		if yes, no := score(l, src[0].Row).Score, score(l, src[1].Row).Score; yes-no < 0.5 {
 			t.Errorf("got the scores %v and %v with an AUC of %v, want them far apart", yes, no, trained.Metrics.AUC)
+		}
+	}
+}
+
+func TestATrainingThatEndsTooEarlyWarns(t *testing.T) {
+	var src list
+	for i := range 2000 {
+		src = append(src, learn.Example{ID: decision.InteractionID{Index: uint64(1 + i)}, Weight: 1, Positive: i/2%10 < 1+8*(i%2),
+			Row: decision.Row{{Name: "c", Kind: decision.Text, Text: fmt.Sprint("v", i%2)}}})
+	}
+	for config, want := range map[string]bool{`{"epochs":4,"learningRate":0.01}`: true, `{}`: false} {
+		if _, trained := train(t, config, src, 1); strings.Contains(fmt.Sprint(trained.Metrics.Warnings), "still learning") != want {
+			t.Errorf("%s: got %q, want a warning: %v", config, trained.Metrics.Warnings, want)
 		}
 	}
 }

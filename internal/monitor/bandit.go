@@ -104,7 +104,12 @@ func (l *Life) Bandit(p *Policy, now decision.Time) *Bandit {
 		}
 		s := &c.Arms[places[n.OfferID]]
 		a.Rate, a.Lower, a.Upper, a.ProbabilityBest = s.Mean, s.Lower, s.Upper, s.Propensity
-		a.Evidence = evidence(p.Belief(n.OfferID))
+		belief := p.Belief(n.OfferID)
+		if a.Evidence = evidence(belief); p.PerCustomer && a.Evidence > 0 { // the uniform prior is not the model's
+			positives := min(max(belief.Alpha-belief.Given/2, 0), a.Evidence)
+			a.Rate = positives / a.Evidence
+			a.Lower, a.Upper = learn.Wilson(positives, a.Evidence)
+		}
 		b.Arms = append(b.Arms, a)
 	}
 	b.Collapse = l.collapse(p, b.Verdict, today, now)

@@ -471,3 +471,12 @@ func TestTheHighestRateIsNotBestWhereAnotherOfferIsServed(t *testing.T) {
 		t.Errorf("got %+v", alerts)
 	}
 }
+
+func TestAContextualBanditsRatesHaveNoPrior(t *testing.T) {
+	b, p := NewStore(), policy(4, 98, 1, 5)
+	p.PerCustomer = true
+	served(b, 0, 1, ArmCount{"a", 100, 0}, ArmCount{"b", 4, 0})
+	if arms := b.Life("t", "m").Bandit(p, noon).Arms; arms[0].Rate != 0.03 || arms[1].Rate != 0 || arms[1].Upper < 0.4 {
+		t.Errorf("got %+v, want 3 of 100, and 0 of 4 with a wide range", arms)
+	}
+}

@@ -131,12 +131,17 @@ func (rq *request) expansion() func(bytes int) error {
 		if uncounted += bytes; uncounted < keepBytes {
 			return nil
 		}
-		if rq.stream.taken == 0 {
-			rq.stream.from = rq.receiver()
-		}
 		bytes, uncounted = uncounted, 0
-		return rq.stream.takeMore(bytes)
+		return rq.expand(bytes)
 	}
+}
+
+// expand counts memory that a request takes beyond its body, until it ends.
+func (rq *request) expand(bytes int) error {
+	if rq.stream.taken == 0 {
+		rq.stream.from = rq.receiver()
+	}
+	return rq.stream.takeMore(bytes)
 }
 
 // free gives the memory of a body back to the budget.

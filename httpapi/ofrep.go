@@ -282,6 +282,10 @@ func (s *Server) evaluateFlags(rq *request) error {
 		rq.status, rq.contentType = fasthttp.StatusNotModified, ""
 		return nil
 	}
+	const freeFlags, flagBytes = 4, 4 << 10 // each waits for the log in a goroutine
+	if err := rq.expand((len(flags) - freeFlags) * flagBytes); err != nil {
+		return err
+	}
 	if rq.exposeFlags(flags) { // or a 304 would make the page keep the error
 		rq.etag = `"` + version + "-" + strconv.FormatInt(now.Unix(), 36) + `"`
 	}

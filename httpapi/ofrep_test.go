@@ -400,3 +400,11 @@ func TestBulkFlagsHaveTheirIndex(t *testing.T) {
 		}
 	}
 }
+
+func TestManyFlagsTakeMemoryForBodies(t *testing.T) {
+	a := startAPI(t)
+	a.bodies.take(sender{1, 2}, 0, a.bodies.most)
+	defer a.bodies.free(sender{1, 2}, a.bodies.most)
+	a.must(200, post, prefixOFREP, a.service, `{"context":{"targetingKey":"v","flags":["a","b","c","d"]}}`)
+	a.must(503, post, prefixOFREP, a.service, `{"context":{"targetingKey":"v","flags":["a","b","c","d","e"]}}`)
+}

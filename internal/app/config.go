@@ -2,6 +2,7 @@ package app
 
 import (
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -178,6 +179,14 @@ func (c *Config) parts() (server httpapi.Config, eng engine.Config, err error) {
 	return server, eng, nil
 }
 
+// checkUnit refuses a bound of memory whose unit was forgotten. A start with it would drop decisions and idempotency keys.
+func checkUnit(flag string, bytes *Size) error {
+	if bytes != nil && *bytes > 0 && *bytes < 1<<20 {
+		return fmt.Errorf("--%s must be at least 1MiB, got %d bytes; add a unit, as in %[2]dMiB", flag, *bytes)
+	}
+	return nil
+}
+
 // engineConfig is the engine's part.
 func (c *Config) engineConfig() (engine.Config, error) {
 	cfg := engine.DefaultConfig(c.Data)
@@ -190,6 +199,10 @@ func (c *Config) engineConfig() (engine.Config, error) {
 	}
 	cfg.Warehouse.Dir, cfg.Warehouse.Timeout, cfg.Warehouse.Limits.MaxRows = c.WarehouseDir, c.WarehouseTimeout, c.WarehouseMaxRows
 	cfg.TrainWorkers, cfg.TrainTimeout, cfg.ShadowShare = c.TrainWorkers, c.TrainTimeout, c.ShadowShare
+	if err := errors.Join(checkUnit("max-memory", &c.MaxMemory), checkUnit("decision-bytes", c.DecisionBytes),
+		checkUnit("decision-tenant-bytes", c.DecisionTenantBytes), checkUnit("max-answer-bytes", c.MaxAnswerBytes)); err != nil {
+		return cfg, err
+	}
 	if c.MaxMemory != 0 {
 		cfg.MaxMemory = int64(c.MaxMemory)
 	}

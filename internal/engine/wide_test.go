@@ -73,3 +73,19 @@ func TestWideDecisionsMove(t *testing.T) {
 		to[0].record(part...)
 	}
 }
+
+func TestAnOutcomeMeansTheNewestTryAtAnyNode(t *testing.T) {
+	t.Parallel()
+	nodes := trio(t)
+	m := nodes[0].model("m", decision.Scorecard)
+	catchUp(t, nodes...)
+	for _, n := range nodes {
+		for i, offer := range []string{"unseen", "shown"} {
+			nodes[i].answer(scoring.Request{ModelID: m.ID, DecisionID: n.NodeID, CustomerID: "c", At: now() + decision.Time(i), Offers: []scoring.Offer{{ID: offer}}})
+		}
+		accept := []machine.OutcomeInput{{Outcome: decision.Outcome{DecisionID: n.NodeID, ModelID: m.ID, CustomerID: "c", Type: "accept"}}}
+		if n.record(accept...); accept[0].OfferID != "shown" {
+			t.Errorf("at %s the outcome has the offer %q", n.NodeID, accept[0].OfferID)
+		}
+	}
+}

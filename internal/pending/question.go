@@ -58,13 +58,16 @@ func (q *Question) fit(m *Match) (fit int) {
 	return fit + 1
 }
 
-// Choose replaces best by m if that fits better, and reports whether it did.
+// Choose replaces best by m if that fits better or is a newer try of it, and reports whether it did.
 func (q *Question) Choose(best, m *Match) bool {
 	was, is := q.fit(best), q.fit(m)
 	if is > was {
 		*best = *m
 	} else if is == was && is > 0 && (m.Ambiguous || m.Family != best.Family) {
 		best.Ambiguous = true
+	} else if is == was && is > 0 && m.At > best.At && !best.Ambiguous {
+		*best = *m
+		return true
 	}
 	return is > was
 }

@@ -26,9 +26,11 @@ type search struct {
 
 // certain reports whether the decision is found, and no other node needs to be asked for one of
 // another family. The customer alone is not enough: the key of another family may know it.
+// Without an offer the first one is meant, and another node may have a newer try of the ranking.
 func (q *search) certain() bool {
 	_, unique := decision.ParseDecisionID(q.ID)
-	return q.best.ID != "" && (unique || q.Family != "" || len(q.Families) == 1 || q.best.Own && q.CustomerID != "" && q.CustomerID == q.best.CustomerID)
+	ofFamily := q.Family != "" || len(q.Families) == 1 || q.best.Own && q.CustomerID != "" && q.CustomerID == q.best.CustomerID
+	return q.best.ID != "" && (unique || ofFamily && q.OfferID != "")
 }
 
 var errAmbiguous = &decision.Error{Kind: decision.KindConflict, Reason: "decision_ambiguous", Msg: "several families have a decision with this decisionId; send modelId with the outcome"}
@@ -276,7 +278,7 @@ func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, budget 
 		}
 		asking.Go(func() {
 			for len(asked) > 0 {
-				page, err := s.askDecisions(ctx, t, member.ID, asked[:min(len(asked), maxAsked)])
+				page, err := s.askDecisions(ctx, t, member.ID, firstPage(asked))
 				if !choose(asked, page, err) {
 					return
 				}
@@ -288,13 +290,25 @@ func (s *Outcomes) askElsewhere(ctx context.Context, t catalogue.Tenant, budget 
 	return failed
 }
 
-// maxAsked is how many decisions one question names.
-const maxAsked = 250
+// firstPage returns those that one question names. Each repeats the families of a limited key.
+func firstPage(asked []*search) []*search {
+	room := 32 << 10
+	for i, q := range asked {
+		room -= len(q.ID) + len(q.OfferID) + len(q.CustomerID) + len(q.ModelID) + len(q.Family) + len(q.KeyID)
+		for _, family := range q.Families {
+			room -= 1 + len(family)
+		}
+		if room <= 0 {
+			return asked[:i+1]
+		}
+	}
+	return asked
+}
 
 // needsDecision reports whether an outcome with a client's id is worth a request to every node. An
 // experiment needs the decision's time, and a model that learns from silence whether that counted.
 func (s *Outcomes) needsDecision(tenantID string, o *decision.Outcome) bool {
-	if o.CustomerID == "" || len(o.Attributes) == 0 {
+	if o.CustomerID == "" || o.OfferID == "" && o.ImportID == "" || len(o.Attributes) == 0 {
 		return true
 	}
 	d := &s.Machine.Directory

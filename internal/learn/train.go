@@ -173,7 +173,7 @@ func (p *Passes[M]) Fit(ctx context.Context, opts *TrainOptions) (m M, metrics M
 }
 
 // unfinishedGain is the share of the loss from which a training that has used all its passes warns.
-const unfinishedGain = 0.01
+const unfinishedGain = 0.005
 
 // holdout returns the metrics on the held-out rows and the number of passes after which
 // they were best.

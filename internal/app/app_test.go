@@ -355,7 +355,7 @@ func TestDecisionsFitASmallNode(t *testing.T) {
 }
 
 func TestABoundWithoutItsUnitIsRefused(t *testing.T) {
-	if _, err := (&Config{MaxMemory: 2048}).engineConfig(); err == nil || !strings.Contains(err.Error(), "2048MiB") {
+	if _, err := kong.Must(new(Config)).Parse([]string{"--max-memory=2048"}); err == nil || !strings.Contains(err.Error(), "2048MiB") {
 		t.Errorf("got %v, want a refusal that names the unit", err)
 	}
 }

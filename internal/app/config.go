@@ -179,6 +179,12 @@ func (c *Config) parts() (server httpapi.Config, eng engine.Config, err error) {
 	return server, eng, nil
 }
 
+// Validate is called by kong, for flags and variables.
+func (c *Config) Validate() error {
+	return errors.Join(checkUnit("max-memory", &c.MaxMemory), checkUnit("decision-bytes", c.DecisionBytes),
+		checkUnit("decision-tenant-bytes", c.DecisionTenantBytes), checkUnit("max-answer-bytes", c.MaxAnswerBytes))
+}
+
 // checkUnit refuses a bound of memory whose unit was forgotten. A start with it would drop decisions and idempotency keys.
 func checkUnit(flag string, bytes *Size) error {
 	if bytes != nil && *bytes > 0 && *bytes < 1<<20 {
@@ -199,10 +205,6 @@ func (c *Config) engineConfig() (engine.Config, error) {
 	}
 	cfg.Warehouse.Dir, cfg.Warehouse.Timeout, cfg.Warehouse.Limits.MaxRows = c.WarehouseDir, c.WarehouseTimeout, c.WarehouseMaxRows
 	cfg.TrainWorkers, cfg.TrainTimeout, cfg.ShadowShare = c.TrainWorkers, c.TrainTimeout, c.ShadowShare
-	if err := errors.Join(checkUnit("max-memory", &c.MaxMemory), checkUnit("decision-bytes", c.DecisionBytes),
-		checkUnit("decision-tenant-bytes", c.DecisionTenantBytes), checkUnit("max-answer-bytes", c.MaxAnswerBytes)); err != nil {
-		return cfg, err
-	}
 	if c.MaxMemory != 0 {
 		cfg.MaxMemory = int64(c.MaxMemory)
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -41,11 +42,15 @@ func (n *Node) Ask(ctx context.Context, question []byte) []Answer {
 }
 
 // AskMember sends a question to one other member. Its error is the member's own, or
-// KindUnavailable when it cannot be reached.
+// KindUnavailable: with the reason "overloaded" when it runs and is too slow, else it cannot be reached.
 func (n *Node) AskMember(ctx context.Context, id string, question []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	limited, cancel := context.WithTimeout(ctx, nodeport.Patience)
 	defer cancel()
-	return n.ask(ctx, id, question)
+	reply, err := n.ask(limited, id, question)
+	if errors.Is(err, nodeport.ErrLate) && ctx.Err() == nil {
+		err = logentry.Unavailable(logentry.ReasonOverloaded, err, "node %s runs, but has not answered in %v; try again later", id, nodeport.Patience)
+	}
+	return reply, err
 }
 
 func (n *Node) ask(ctx context.Context, id string, question []byte) ([]byte, error) {

@@ -73,3 +73,24 @@ func TestLargeQuestionsAndAnswers(t *testing.T) {
 		return bytes.Equal(answer, question)
 	})
 }
+
+// A member that runs and does not answer is not down: the caller can try again.
+func TestASlowMemberIsNotDown(t *testing.T) {
+	t.Parallel()
+	release := make(chan struct{})
+	defer close(release)
+	c := newTrio(t, func(_ int, cfg *Config) {
+		cfg.Answer = func(context.Context, []byte) ([]byte, error) { <-release; return nil, nil }
+	})
+	c.start(t, 0, 1, 2)
+	c.leader(t)
+	c.stop(t, 2)
+	ask := func(member int) error {
+		_, err := c.nodes[0].AskMember(t.Context(), c.cfgs[member].NodeID, []byte("q"))
+		return err
+	}
+	eventually(t, "the slow member to be overloaded", func() bool { return decision.Overloaded(ask(1)) })
+	if err := ask(2); decision.KindOf(err) != decision.KindUnavailable || decision.Overloaded(err) {
+		t.Errorf("a member that is down: got %v, want that it cannot be reached", err)
+	}
+}

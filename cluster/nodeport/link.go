@@ -28,6 +28,13 @@ const (
 	maxCalls = 1024
 )
 
+// Patience is longer than it takes to notice that a peer is gone. So one that has not answered
+// after it is only slow.
+const Patience = dialTimeout + linkTimeout + pingInterval
+
+// ErrLate is wrapped when the connection lived, but the answer did not come in time.
+var ErrLate = errors.New("no answer in time")
+
 // errBroken is wrapped when a connection ended before the answer came.
 var errBroken = errors.New("connection to the node ended")
 
@@ -155,7 +162,7 @@ func (l *Links) Ask(ctx context.Context, id, address string, op byte, payload []
 		return a.payload, a.err
 	case <-ctx.Done():
 		conn.forget(call)
-		return nil, logentry.Unavailable("", ctx.Err(), "node %s at %s has not answered in time", id, address)
+		return nil, logentry.Unavailable("", fmt.Errorf("%w: %w", ErrLate, ctx.Err()), "node %s at %s has not answered in time", id, address)
 	}
 }
 

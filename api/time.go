@@ -60,7 +60,7 @@ func (t *Time) UnmarshalJSON(b []byte) error {
 func ParseTime(s string) (Time, error) {
 	v, err := time.Parse(time.RFC3339, s)
 	if year := v.UTC().Year(); err != nil || !isRFC3339(s) || year < 0 || year > 9999 { // it is written in UTC
-		return 0, fmt.Errorf("must be a time such as 2026-03-14T06:00:00.000Z, got %q", s)
+		return 0, fmt.Errorf("must be a time such as 2026-03-14T06:00:00.000Z, got %.60q", s)
 	}
 	return TimeOf(v), nil
 }

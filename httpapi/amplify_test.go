@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
+	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -342,4 +345,51 @@ func TestCostlyBatchesGoOnInTurns(t *testing.T) {
 		}
 	}
 	a.wantTurn(t, batch(500), batch(3000))
+}
+
+// Each word of a model is made long in turn. Its refusal must not repeat the word.
+func TestRefusalsOfImportsAreShort(t *testing.T) {
+	const models, mostBytes = "/api/v1/algorithm-models", 32 << 10
+	long := strings.Repeat("x", 2*mostBytes)
+	a, tries := startAPI(t), 0
+	tryWords := func(format, document string, isText bool) {
+		seen, refused := map[string]bool{}, 0
+		for _, at := range regexp.MustCompile(`([A-Za-z_]\w*)(["=: \[]+[\w.-]+)?`).FindAllStringSubmatchIndex(document, -1) {
+			key := document[at[2]:at[3]]
+			if seen[key] {
+				continue
+			}
+			seen[key] = true
+			for _, end := range slices.Compact([]int{at[3], at[1]}) {
+				model := []byte(document[:end] + long + document[end:])
+				if isText {
+					model, _ = json.Marshal(string(model))
+				}
+				tries++
+				r := a.do(post, models+"/import", a.admin, fmt.Sprintf(`{"format":%q,"key":"k%d","name":"n","model":%s}`, format, tries, model))
+				if r.status == 400 {
+					refused++
+				}
+				if len(r.body) > mostBytes {
+					t.Errorf("%s, a long %s: got %d bytes: %.200s", format, key, len(r.body), r.body)
+				}
+			}
+		}
+		if refused == 0 {
+			t.Errorf("%s: no long word was refused", format)
+		}
+	}
+	for _, c := range []struct{ format, file string }{
+		{"pmml", "pmml/testdata/logistic.pmml"}, {"pmml", "pmml/testdata/scorecard.pmml"},
+		{"lightgbm_text", "learn/boosted/testdata/lightgbm/constant.txt"}, {"lightgbm_json", "learn/boosted/testdata/lightgbm/constant.dump.json"},
+		{"xgboost_json", "learn/boosted/testdata/xgboost/model.json"},
+	} {
+		document, err := os.ReadFile("../internal/" + c.file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tryWords(c.format, string(document), !strings.HasSuffix(c.format, "json"))
+	}
+	id := a.create(`{"key":"m","name":"m","modelType":"scorecard","config":{"rules":[{"id":"r","field":"a","operator":"gt","value":0,"points":1}]}}`)
+	tryWords("praetor", string(a.must(200, get, models+"/"+id+"/export", a.admin, "").body), false)
 }

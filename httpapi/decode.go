@@ -93,17 +93,7 @@ func (d *decoder) path() string {
 }
 
 // clip shortens a client's text for a message.
-func clip(s string) string {
-	const most = 64
-	if len(s) <= most {
-		return strings.Clone(s)
-	}
-	cut := most
-	for cut > 0 && !utf8.RuneStart(s[cut]) {
-		cut--
-	}
-	return s[:cut] + "…"
-}
+func clip(s string) string { return decision.Clip(s, 64) }
 
 // wrongf notes that the current value is wrong.
 func (d *decoder) wrongf(format string, args ...any) {

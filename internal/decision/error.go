@@ -3,6 +3,8 @@ package decision
 import (
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -99,14 +101,49 @@ func (e *Error) Error() string {
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
+// maxShown is how many bytes of one text a message shows. A client's text may have megabytes,
+// and quoted in an answer it would be ten times as large.
+const maxShown = 4 << 10
+
+// Sprintf is fmt.Sprintf for messages: it cuts long texts and errors before it formats them.
+func Sprintf(format string, args ...any) string {
+	if len(args) == 0 { // this call has vet check the formats
+		return fmt.Sprintf(format, args...)
+	}
+	short := slices.Clone(args)
+	for i, arg := range args {
+		if err, ok := arg.(error); ok {
+			arg = fmt.Sprint(err)
+		}
+		switch v := reflect.ValueOf(arg); {
+		case v.Kind() == reflect.String && v.Len() > maxShown:
+			short[i] = Clip(v.String(), maxShown)
+		case v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 && v.Len() > maxShown:
+			short[i] = Clip(string(v.Bytes()[:maxShown+1]), maxShown)
+		}
+	}
+	return fmt.Sprintf(format, short...)
+}
+
+// Clip returns a copy of a text. One of more than most bytes is cut between characters, and ends with "…".
+func Clip(s string, most int) string {
+	if len(s) <= most {
+		return strings.Clone(s)
+	}
+	for most > 0 && !utf8.RuneStart(s[most]) {
+		most--
+	}
+	return s[:most] + "…"
+}
+
 // Errorf makes an error of a kind with a message for the client.
 func Errorf(kind Kind, format string, args ...any) *Error {
-	return &Error{Kind: kind, Msg: fmt.Sprintf(format, args...)}
+	return &Error{Kind: kind, Msg: Sprintf(format, args...)}
 }
 
 // Invalid makes a bad-request error about one field.
 func Invalid(path, format string, args ...any) *Error {
-	msg := fmt.Sprintf(format, args...)
+	path, msg := Clip(path, maxShown), Sprintf(format, args...)
 	return &Error{Kind: KindBadRequest, Msg: path + ": " + msg, Details: []Detail{{Path: path, Message: msg}}}
 }
 
@@ -150,7 +187,7 @@ const maxDetails = 50
 // Addf notes that the field at path is wrong.
 func (p *Problems) Addf(path, format string, args ...any) {
 	if len(p.details) < maxDetails {
-		p.details = append(p.details, Detail{Path: path, Message: fmt.Sprintf(format, args...)})
+		p.details = append(p.details, Detail{Path: Clip(path, maxShown), Message: Sprintf(format, args...)})
 	}
 }
 

@@ -78,3 +78,16 @@ func TestProblems(t *testing.T) {
 		t.Errorf("%d details, want %d at most", len(e.Details), maxDetails)
 	}
 }
+
+func TestMessagesCutLongTexts(t *testing.T) {
+	long := strings.Repeat("€", 1<<20)
+	for _, arg := range []any{long, []byte(long), ModelType(long), errors.New(long)} {
+		var p Problems
+		p.Addf(long, "got %q of %d", arg, 7)
+		for _, err := range []error{p.Err(), Invalid(long, "got %q of %d", arg, 7), Errorf(KindBadRequest, "got %q of %d", arg, 7)} {
+			if got := Message(err); len(got) > 3*maxShown || !strings.HasSuffix(got, `€…" of 7`) {
+				t.Errorf("%T: got %d bytes that end with %q", arg, len(got), got[len(got)-20:])
+			}
+		}
+	}
+}

@@ -29,6 +29,8 @@ const (
 	maxAttrs  = 100       // of one element: they are searched one by one
 	maxDigits = 400       // of a number: that of a field is read for each predictor
 	maxParts  = 1_000_000 // tags and attributes: 200,000 predictors; each takes up to 400 bytes of memory
+
+	maxDeclaration = 1000 // bytes of <?xml … ?>
 )
 
 // otherwise is what to do with a model that cannot be read.
@@ -124,6 +126,11 @@ func parseXML(document []byte) (*node, error) {
 	if n := bytes.Count(document, []byte(">")) + bytes.Count(document, []byte("&")); n > maxParts { // each takes six bytes in JSON
 		return nil, fmt.Errorf("it has the characters > and & %d times, want at most %d", n, maxParts)
 	}
+	for rest, found := document, true; found; { // the decoder quotes a wrong declaration whole
+		if _, rest, found = bytes.Cut(rest, []byte("<?xml")); found && !bytes.Contains(rest[:min(len(rest), maxDeclaration)], []byte("?>")) {
+			return nil, fmt.Errorf("its <?xml does not end within %d bytes", maxDeclaration)
+		}
+	}
 	decoder := xml.NewDecoder(bytes.NewReader(document))
 	top := &node{}
 	open := []*node{top}
@@ -174,7 +181,7 @@ func (d *reading) refuse(n *node, format string, args ...any) {
 			break
 		}
 	}
-	d.problems.Addf(path, "%s", fmt.Sprintf(format, args...))
+	d.problems.Addf(path, format, args...)
 }
 
 // refuseAll refuses elements that change scores and have no form here.

@@ -258,3 +258,10 @@ func TestReadBoundsWhatGrowsInJSON(t *testing.T) {
 		t.Errorf("Read() = %v, want the bound in it", err)
 	}
 }
+
+func TestALongDeclarationIsNotRead(t *testing.T) {
+	_, err := parseXML([]byte(`<?xml version="1.0"?><a><?xml encoding="` + strings.Repeat("x", maxDeclaration) + `"?></a>`))
+	if err == nil || !strings.Contains(err.Error(), "does not end within") {
+		t.Errorf("got %.100v, want a refusal of its length", err)
+	}
+}

@@ -34,7 +34,7 @@ func ReadTime(o encode.Object, key string) int64 {
 	}
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil || !ValidTime(at.UnixMilli()) {
-		o.Fail(key, "must be a time such as %s, got %q", timeLayout, text)
+		o.Fail(key, "must be a time such as %s, got %.60q", timeLayout, text)
 		return 0
 	}
 	return at.UnixMilli()

@@ -1,11 +1,12 @@
 package boosted
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/praetor-engine/praetor/internal/decision"
 )
 
 // Bounds of a model; each is far above what is trained in practice.
@@ -99,7 +100,7 @@ type problem struct{ place, text string }
 func (p *problem) Error() string { return strings.TrimPrefix(p.place+": "+p.text, ": ") }
 
 func problemf(place, format string, args ...any) *problem {
-	return &problem{place, fmt.Sprintf(format, args...)}
+	return &problem{place, decision.Sprintf(format, args...)}
 }
 
 // check reports what is wrong with the links of a tree: every split and leaf must

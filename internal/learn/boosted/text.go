@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/praetor-engine/praetor/internal/decision"
 )
 
 // parseText reads LightGBM's model text: a header of key=value lines, a block of
@@ -69,15 +71,24 @@ func (l *lines) next() bool {
 	return false
 }
 
+// block reads key=value lines up to the next tree, or to the end of the trees.
+func (l *lines) block() (map[string]string, error) {
+	const maxKeys = 1000 // LightGBM writes about 20
+	keys := make(map[string]string, 20)
+	for l.next() && !strings.HasPrefix(l.line, "Tree=") && l.line != "end of trees" {
+		key, value, _ := strings.Cut(l.line, "=")
+		if keys[key] = value; len(keys) > maxKeys {
+			return nil, problemf("", "has more than %d keys", maxKeys)
+		}
+	}
+	return keys, nil
+}
+
 func (l *lines) at(err error) error { return fmt.Errorf("line %d: %w", l.number, err) }
 
 // quote shows a piece of the client's text, at most as long as a line bears.
 func quote(s string) string {
-	const longest = 40
-	if len(s) > longest {
-		s = s[:longest] + "…"
-	}
-	return strconv.Quote(s)
+	return strconv.Quote(decision.Clip(s, 40))
 }
 
 // readHeader reads up to the first tree and returns how many trees are announced,
@@ -86,10 +97,9 @@ func (m *model) readHeader(r *lines) (trees int, err error) {
 	if !r.next() || r.line != "tree" {
 		return 0, problemf("", `must be the line "tree", with which LightGBM's model text starts, got %s`, quote(r.line))
 	}
-	keys := make(map[string]string)
-	for r.next() && !strings.HasPrefix(r.line, "Tree=") && r.line != "end of trees" {
-		key, value, _ := strings.Cut(r.line, "=")
-		keys[key] = value
+	keys, err := r.block()
+	if err != nil {
+		return 0, err
 	}
 	switch v := keys["version"]; v {
 	case "v2", "v3", "v4":

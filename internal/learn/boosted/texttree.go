@@ -11,10 +11,9 @@ import (
 // readTree reads a tree's block; it ends on the line that is not part of it.
 func readTree(r *lines, features int) (tree, error) {
 	var t tree
-	block := make(map[string]string, 20)
-	for r.next() && !strings.HasPrefix(r.line, "Tree=") && r.line != "end of trees" {
-		key, value, _ := strings.Cut(r.line, "=")
-		block[key] = value
+	block, err := r.block()
+	if err != nil {
+		return t, err
 	}
 	n, err := strconv.Atoi(block["num_leaves"])
 	if err != nil || n < 1 || n > maxLeaves || n > len(block["leaf_value"]) { // a value takes a byte at least

@@ -145,6 +145,8 @@ func TestAStateIsRefusedByWhatReadingItCosts(t *testing.T) {
 		{put, models + "/m", `{` + state + `}`},
 		{post, models + "/import", `{"format":"lightgbm_text","key":"a","name":"a","model":"tree\nversion=v3\nobjective=binary\nfeature_names=a\n` +
 			`Tree=0\nnum_leaves=1\nnum_cat=0\nleaf_value=0.1\nend of trees\npraetor_columns:[` + strings.Repeat("0,", 250_000) + `0]"}`},
+		{post, models + "/import", `{"format":"lightgbm_text","key":"a","name":"a","model":"tree\nversion=v3\nobjective=binary\nfeature_names=a\n` +
+			`Tree=0\nnum_leaves=1\nnum_cat=0\nleaf_value=0.1\nend of trees\n` + strings.Repeat("x", 1700<<10) + `"}`},
 		{post, models + "/import", importOf("logistic_regression", state)},
 		{post, models + "/import", importOf("online_learner", `"versions":[{"version":1,"reason":"train","modelType":"online_learner",`+state+`}]`)},
 	} {
@@ -177,7 +179,7 @@ func TestTheSettingsOfAnImportAreBounded(t *testing.T) {
 	for _, c := range []struct {
 		items, status int
 		memory        int64
-	}{{1000, 201, 16 << 20}, {1 << 20, 413, 16 << 20}, {3 << 20, 413, 0}} {
+	}{{1000, 201, 16 << 20}, {1 << 20, 413, 64 << 20}, {3 << 20, 413, 0}} {
 		a.engine.Registry.StateMemory = c.memory
 		filter := `"learningConfig":{"filter":{"offerIds":[` + strings.Repeat(`"",`, c.items) + `""]}}`
 		for _, body := range []string{

@@ -184,10 +184,17 @@ func (s *Registry) checkSettings(m *catalogue.Model, maxBody int) error {
 	return nil
 }
 
+// importCopies is how many times its size an import takes in memory, on its way from the request through the log.
+const importCopies = 10
+
 // ImportModel makes a model of what another engine or library exported.
 func (s *Registry) ImportModel(ctx context.Context, w core.Write, in Import) (*catalogue.Model, core.Receipt, error) {
 	if err := s.checkSettings(catalogue.With(&catalogue.Model{}, &in.Fields), in.MaxBody); err != nil {
 		return nil, core.Receipt{}, err
+	}
+	if most := s.StateMemory / importCopies; most > 0 && int64(len(in.Model)) > most {
+		return nil, core.Receipt{}, decision.Errorf(decision.KindTooLarge, "the model has %d bytes, and this node has the memory to import %d; "+
+			"send a smaller model or fewer versions, or raise --max-memory", len(in.Model), most)
 	}
 	switch in.Format {
 	case FormatPraetor:

@@ -5819,7 +5819,7 @@ components:
         | --- | --- | --- | --- |
         | `batchSize` | `32` | 1 to 65536 | rows of a step |
         | `crosses` | `"offer"` | "offer" or up to 100 pairs of fields | pairs of inputs that have weights of their own, so that offers are ranked by customer: the offer with every other input once there are two offers, the pairs listed, or none: `[]` |
-        | `epochs` | `30` | 1 to 10000 | passes over the rows, at most: a training stops when held-out rows no longer gain |
+        | `epochs` | `30` | 1 to 10000 | passes over the rows, at most: a training stops when held-out rows no longer gain. If not set, it goes on to 480 while they clearly gain |
         | `l1` | `0` | 0 to 1e+06 | penalty on the magnitude of weights; it makes weights 0 |
         | `l2` | `0` | 0 to 1e+06 | penalty on the square of weights |
         | `learningRate` | `0.05` | 1e-09 to 10 | step of a training |

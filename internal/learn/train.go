@@ -76,7 +76,7 @@ func ErrOneClass(op string, rows, positives int) error {
 	e := &decision.Error{Kind: decision.KindUnprocessable, Op: op, Reason: "insufficient_data"}
 	switch {
 	case rows == 0:
-		e.Msg = "no interaction carries a label for this model; outcomes with a non-zero weight are needed, and where silence is a negative, decisions whose reward window is over"
+		e.Msg = "no interaction carries a label for this model; outcomes with a non-zero weight are needed, and where silence is a negative, decisions whose reward window is over; those that were open when their node crashed are left out"
 	case positives == 0:
 		e.Msg = fmt.Sprintf("all %d labelled interactions are negative; at least one positive is needed", rows)
 	default:
@@ -138,6 +138,7 @@ const patience = 5
 // Passes is a training by passes over rows in memory, of which the held-out ones are the last.
 type Passes[M any] struct {
 	Epochs        int              // passes at most
+	MoreEpochs    int              // up to this, Epochs is doubled while the model still learns
 	Rows, Fitting int              // all rows, and those that are not held out
 	New           func(rows int) M // makes a model that is fitted to the first rows
 	Epoch         func(ctx context.Context, m M, rows int) error
@@ -172,15 +173,15 @@ func (p *Passes[M]) Fit(ctx context.Context, opts *TrainOptions) (m M, metrics M
 	return m, metrics, nil
 }
 
-// unfinishedGain is the share of the loss from which a training that has used all its passes warns.
+// unfinishedGain is the share of the loss that the second half of the passes must gain for a model to be still learning.
 const unfinishedGain = 0.005
 
 // holdout returns the metrics on the held-out rows and the number of passes after which
 // they were best.
 func (p *Passes[M]) holdout(ctx context.Context, opts *TrainOptions) (best Metrics, passes int, err error) {
 	m := p.New(p.Fitting)
-	var halfway float64
-	for pass := 1; pass <= p.Epochs && pass <= passes+patience; pass++ {
+	limit, halfway := p.Epochs, 0.0
+	for pass := 1; pass <= limit && pass <= passes+patience; pass++ {
 		if err := p.Epoch(ctx, m, p.Fitting); err != nil {
 			return best, 0, err
 		}
@@ -188,14 +189,18 @@ func (p *Passes[M]) holdout(ctx context.Context, opts *TrainOptions) (best Metri
 		if passes == 0 || now.LogLoss < best.LogLoss {
 			best, passes = now, pass
 		}
-		opts.Report(p.Read + (p.Measured-p.Read)*float64(pass)/float64(p.Epochs))
-		if pass == p.Epochs/2 {
+		opts.Report(p.Read + (p.Measured-p.Read)*min(float64(pass)/float64(p.Epochs), 1))
+		if pass == limit/2 {
 			halfway = best.LogLoss
 		}
-	}
-	if gain := 1 - best.LogLoss/halfway; passes == p.Epochs && gain > unfinishedGain {
-		best.Warnings = append(best.Warnings, fmt.Sprintf("the model was still learning after its %d passes: the second half of them lowered the held-out log-loss by %.1f %%. "+
-			"Scores may be too close to each other; raise config.epochs about tenfold", passes, 100*gain))
+		switch gain := 1 - best.LogLoss/halfway; {
+		case passes < limit || gain <= unfinishedGain:
+		case 2*limit <= p.MoreEpochs:
+			limit, halfway = 2*limit, best.LogLoss
+		default:
+			best.Warnings = append(best.Warnings, fmt.Sprintf("the model was still learning after its %d passes: the second half of them lowered the held-out log-loss by %.1f %%. "+
+				"Scores may be too close to each other; raise config.epochs about tenfold", passes, 100*gain))
+		}
 	}
 	return best, passes, nil
 }

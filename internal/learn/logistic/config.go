@@ -13,6 +13,7 @@ type config struct {
 	learningRate float64
 	l1, l2       float64
 	epochs       int
+	moreEpochs   int // see learn.Passes; 0 if epochs was configured
 	batchSize    int
 	seed         uint64
 	seeded       bool // the seed was configured
@@ -22,13 +23,14 @@ type config struct {
 const (
 	defaultLearningRate = 0.05
 	defaultEpochs       = 30
+	defaultMoreEpochs   = 480
 	defaultBatchSize    = 32
 	maxSeed             = 1<<53 - 1 // the largest integer that every JSON reader keeps
 )
 
 func readConfig(raw json.RawMessage, p *decision.Problems) config {
 	o := encode.ReadObject(raw, "config", p)
-	return config{
+	c := config{
 		learningRate: o.Float("learningRate", defaultLearningRate, 1e-9, 10),
 		l1:           o.Float("l1", 0, 0, 1e6),
 		l2:           o.Float("l2", 0, 0, 1e6),
@@ -38,4 +40,8 @@ func readConfig(raw json.RawMessage, p *decision.Problems) config {
 		seeded:       o.Has("seed"),
 		crosses:      o.ReadCrosses(),
 	}
+	if !o.Has("epochs") {
+		c.moreEpochs = defaultMoreEpochs
+	}
+	return c
 }

@@ -208,3 +208,32 @@ func TestSharedScoresAreTheSame(t *testing.T) {
 		t.Error("a table with pairs of fields shares its parts")
 	}
 }
+
+// Each offer has few rows, so 30 passes leave its scores near the mean rate.
+func TestManyOffersAreLearnedToTheEnd(t *testing.T) {
+	const offers, segments, high, low = 40, 4, 0.3, 0.05
+	row := func(offer, segment int) decision.Row {
+		return decision.Row{text(learn.FieldOfferID, fmt.Sprint("o", offer)), text("segment", fmt.Sprint("s", segment))}
+	}
+	var src list
+	rng := newRand(5)
+	for i := range 12_000 {
+		offer, segment, rate := rng.IntN(offers), rng.IntN(segments), low
+		if offer%segments == segment {
+			rate = high
+		}
+		r := row(offer, segment)
+		src = append(src, learn.Example{ID: decision.InteractionID{Index: uint64(1 + i)}, Row: r, OfferID: r[0].Text, Positive: rng.Float64() < rate, Weight: 1})
+	}
+	view, trained := train(t, `{}`, src, 1)
+	var res learn.Result
+	mean := 0.0
+	for offer := range offers {
+		view.Score(&learn.Request{Row: row(offer, offer%segments)}, &res)
+		mean += res.Score / offers
+	}
+	t.Logf("%.3f for %v", mean, high)
+	if math.Abs(mean-high) > 0.04 || len(trained.Metrics.Warnings) > 0 {
+		t.Errorf("got a mean score of %.3f and the warnings %q, want about %v and none", mean, trained.Metrics.Warnings, high)
+	}
+}

@@ -178,7 +178,7 @@ const leastGain = 1
 // can refuse the second fit: a few customers with many rows also make misfits.
 func (t *training) fitWith(ctx context.Context, offers *column, opts *learn.TrainOptions) (*model, learn.Metrics, error) {
 	p := learn.Passes[*model]{
-		Epochs: t.cfg.epochs, Rows: t.d.rows, Fitting: t.d.fitting, Read: designed, Measured: measured,
+		Epochs: t.cfg.epochs, MoreEpochs: t.cfg.moreEpochs, Rows: t.d.rows, Fitting: t.d.fitting, Read: designed, Measured: measured,
 		New:   func(int) *model { return newModel(&t.cfg, t.d, t.base, offers) },
 		Epoch: func(ctx context.Context, m *model, rows int) error { return m.epoch(ctx, t.d, rows, t.rng) },
 		Score: func(m *model, i int) learn.Scored {

@@ -407,7 +407,7 @@ func TestATrainingThatEndsTooEarlyWarns(t *testing.T) {
 		src = append(src, learn.Example{ID: decision.InteractionID{Index: uint64(1 + i)}, Weight: 1, Positive: i/2%10 < 1+8*(i%2),
 			Row: decision.Row{{Name: "c", Kind: decision.Text, Text: fmt.Sprint("v", i%2)}}})
 	}
-	for config, want := range map[string]bool{`{"epochs":4,"learningRate":0.01}`: true, `{"epochs":300}`: false} {
+	for config, want := range map[string]bool{`{"epochs":4,"learningRate":0.01}`: true, `{}`: false} {
 		if _, trained := train(t, config, src, 1); strings.Contains(fmt.Sprint(trained.Metrics.Warnings), "still learning") != want {
 			t.Errorf("%s: got %q, want a warning: %v", config, trained.Metrics.Warnings, want)
 		}

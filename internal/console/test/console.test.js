@@ -213,6 +213,7 @@ visit("the winner of a test becomes the champion, and it is undone there", {}, a
 visit("a challenger whose noes get lost has not won", {}, async (page) => {
   await trial(page, "lost", 0.2, 0.5);
   await page.getByRole("heading", { name: /^Not decided: one variant has more than its share of the answers/ }).waitFor();
+  await page.getByRole("cell", { name: "no, answers may be missing" }).waitFor();
   assert.equal(await page.getByRole("button", { name: /the champion$/ }).count(), 0);
 });
 

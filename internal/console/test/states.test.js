@@ -450,9 +450,27 @@ state("an offer that fell in the last days does not stand out", async ({ page, a
   const answers = (offerId, n, rate, ago) => times(n, (i) => ({ customerId: `${offerId}-${ago}-${i}`, offerId, outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() }));
   for (const of of [["star", 300, 40, 4], ["star", 100, 0, 0], ["gone", 300, 60, 4], ["plain", 1000, 10, 4], ["plain", 1000, 17, 0]]) await api("POST", "v1/respond/bulk", { outcomes: await answers(...of) });
   await page.reload();
-  const text = await says("today", /Needs attention\s+[Ss]tar\s+Since yesterday 0\.0\s% of 100 were a yes, before it was 40\.0/, /star fell to 0\.0/);
+  const text = await says("today", /Needs attention\s+[Ss]tar\s+Since yesterday 0\.0\s% of 100 were a yes, before it was 40\.0/, /star fell to 0\.0\s% since yesterday/);
   assert.doesNotMatch(text, /star stands out|plain fell|gone stands out/);
   assert.match(text, /\nplain\s[^]*\ngone no answer since yesterday/);
+});
+
+state("a fall of nine days ago is not dated yesterday", async ({ page, api, says }) => {
+  for (const [ago, rate] of [[11, 25], [8, 0], [4, 0], [0, 0]]) {
+    await api("POST", "v1/respond/bulk", { outcomes: await times(600, (i) => ({ customerId: `${ago}-${i}`, offerId: i < 300 ? "loan" : "card", outcome: i % 100 < (i < 300 ? rate : 12) ? "accept" : "dismiss", timestamp: new Date(Date.now() - ago * 86400e3).toISOString() })) });
+  }
+  await page.reload();
+  await says("today", /the fall began before yesterday/, /loan fell to 0\.0\s%, and was low before yesterday too/);
+});
+
+state("a challenger without answers is named", async ({ page, api, says }) => {
+  const { id } = await experiment(api, { Old: 30, Dead: 30 }, 400);
+  await page.route(`**/experiments/${id}/results*`, async (route) => {
+    const json = await (await route.fetch()).json();
+    Object.assign(json.variants.find((v) => v.variant !== "__champion__"), { samples: 0, positives: 0, open: 0, insufficientData: true });
+    await route.fulfill({ json: { ...json, answers: { ...json.answers, warning: true } } });
+  });
+  await says(`tests/${id}`, /Not decided: Dead has no answers/);
 });
 
 state("a sale that is over is not said to last", async ({ page, api, says }) => {

@@ -416,11 +416,16 @@ export function baseline<T extends Offer>(all: Week<T>, unsure = withoutYes(all)
   return { mean, without, byChannel, unsure, of, mark, rank, atMix };
 }
 
+/** Whether an offer's share had halved before its `last` days already. */
+function lowBefore({ days = [], previous }: Offer, last: number): boolean {
+  return days.some((_, oldest) => oldest >= last && contacts(days[oldest]) > 0 && halved(add(days.slice(last, oldest + 1)), add([...days.slice(oldest + 1), previous]), together(days.length)));
+}
+
 /** The offers of a week whose yeses or noes have stopped in the `last` days. The share of a week hides that for days. */
-export function falls<T extends Offer>(all: Week<T>, last: Week<Offer>): (Fall & { offer: T; answers: number })[] {
+export function falls<T extends Offer>(all: Week<T>, last: Week<Offer>): (Fall & { offer: T; answers: number; lowBefore: boolean })[] {
   return all.data.flatMap((offer) => {
     const since = last.data.find((o) => o.offerId === offer.offerId), found = since && fall(offer, since, together(all.pagination.total));
-    return found ? [{ ...found, offer, answers: reached(since) }] : [];
+    return found ? [{ ...found, offer, answers: reached(since), lowBefore: !found.ofNoes && lowBefore(offer, last.days.length) }] : [];
   });
 }
 

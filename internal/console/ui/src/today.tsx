@@ -274,7 +274,7 @@ function toLastWeek(o: Offer, all: Offers) {
 
 function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   const fall = falls.find((f) => same(f.offer, o));
-  if (fall) return `${fall.ofNoes ? "rose" : "fell"} to ${pct(share(fall.since))} since yesterday`;
+  if (fall) return `${fall.ofNoes ? "rose" : "fell"} to ${pct(share(fall.since))}${fall.lowBefore ? ", and was low before yesterday too" : " since yesterday"}`;
   const lost = loss(o, all);
   if (lost) return `may be too high: ${pct(share(lost.during))} were a yes ${lost.oldest > lost.newest ? `from ${day(all.days[lost.oldest].date)} to` : "on"} ${day(all.days[lost.newest].date)}, as if noes or impressions got lost`;
   const loose = lifted(o, all);
@@ -351,10 +351,10 @@ const sinceAndBefore = (since: Count, before: Count, answers: number, of: Pick<O
 /** One entry for all: a broken feed makes many offers fall. */
 function ofFalls(falls: Fall[]): Need[] {
   if (!falls.length) return [];
-  const { offer, before, since, ofNoes, answers } = falls[0], many = falls.length > 1;
+  const { offer, before, since, ofNoes, answers, lowBefore } = falls[0], many = falls.length > 1;
   return [{
     mark: "warning", title: falls.length > 3 ? plural(falls.length, "offer") : list(falls.map((f) => f.offer.name)),
-    text: `${sinceAndBefore(since, before, answers, offer)}${many ? ` The figures are of ${offer.name}.` : ""} Check that ${ofNoes ? "its noes or impressions arrive" : "the offer works and that its yeses arrive"}.`,
+    text: `${sinceAndBefore(since, before, answers, offer)}${lowBefore ? " That includes low days: the fall began before yesterday." : ""}${many ? ` The figures are of ${offer.name}.` : ""} Check that ${ofNoes ? "its noes or impressions arrive" : "the offer works and that its yeses arrive"}.`,
   }];
 }
 

@@ -189,7 +189,7 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   if (won) {
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
-      text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points more.` + earned([won]) +
+      text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points.` + earned([won]) +
         (won.replacedWarning ? " Its lead may be larger: the champion often answered for it." : "") +
         (also.length ? ` ${are(also)} better than the champion too (${also.map(figures).join("; ")}); the test does not say which of them is best.` : "") + others(mixed) +
         challengers.filter((v: any) => !v.anytime.conclusive && v.rate > won.rate).map((v: any) => ` ${name(v)} has more, ${pct(v.rate)}, but is not decided.`).join("") +
@@ -257,6 +257,10 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
       text: `${list(lost.map((v: any) => pct(v.rate)))} accepted against the champion's ${pct(champion?.rate)}: more than chance explains. ${are(challengers.filter((v: any) => !lost.includes(v)))} not decided.` + yesesOnly +
         (over ? "" : " End the test. To go on with the others, ask whoever made it for a new one: the console cannot make tests."),
     };
+  }
+  const unanswered = r.variants.filter((v: any) => v.variant !== "__holdout__" && !v.samples && !v.open);
+  if (r.answers?.warning && unanswered.length) {
+    return { answer: `Not decided: ${list(unanswered.map(name))} ${unanswered.length > 1 ? "have" : "has"} no answers`, text: "The other variants have theirs. Check that its customers get an offer and that their answers arrive. Then start a new test.", decided: false, broken: !over };
   }
   if (r.answers?.warning) {
     return { answer: "Not decided: one variant has more than its share of the answers", text: "If answers of the others get lost, or only their noes, or if it gets answers from outside the test, repair that and start a new test. If its customers just answer more often, let it run.", decided: false, broken: !over };

@@ -43,7 +43,9 @@ func printCluster(env *environment, s *api.ClusterStatus) error {
 			state = n.Problem
 		}
 		for _, c := range n.Certificates {
-			if time.Until(c.Expires) < app.ExpiryNotice {
+			if left := time.Until(c.Expires); left <= 0 {
+				state += fmt.Sprintf("; certificate for %s EXPIRED %s", c.Of, c.Expires.Format(time.DateOnly))
+			} else if left < app.ExpiryNotice {
 				state += fmt.Sprintf("; certificate for %s expires %s", c.Of, c.Expires.Format(time.DateOnly))
 			}
 		}

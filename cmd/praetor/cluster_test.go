@@ -17,6 +17,7 @@ func TestClusterStatusShowsRollbackAndClocks(t *testing.T) {
 		"is possible until 2026-04-22T10:00:00Z":              {Level: 11, NodeDetail: api.NodeDetail{RollbackUntil: until}},
 		"v2 (level 11)":                                       {Level: 11, Version: "v2"},
 		"healthy; its clock is 1m30s behind":                  {Healthy: true, NodeDetail: api.NodeDetail{ClockSkewMs: -90_000}},
+		"certificate for nodes EXPIRED 2026-04-22":            {NodeDetail: api.NodeDetail{Certificates: []api.Certificate{{Of: "nodes", Expires: until}}}},
 		"healthy; the nodes' states differ":                   {Healthy: true, NodeDetail: api.NodeDetail{NoMajority: true}},
 	} {
 		var out bytes.Buffer

@@ -139,6 +139,9 @@ func (c *experimentsResults) Run(ctx limited, env *environment, engine *client.C
 
 func printResults(w io.Writer, x *api.Experiment, r *api.ExperimentResults) error {
 	fmt.Fprintf(w, "%s, %s, started %s\n\n", x.Key, r.Status, moment(r.StartedAt))
+	if p := x.Promotion; p != nil && p.Promoted {
+		fmt.Fprintf(w, "promoted     %s at %s\n\n", p.ModelID, moment(p.At))
+	}
 	rows := make([][]string, len(r.Variants))
 	titles := []string{"VARIANT", "SAMPLES", "POSITIVES", "RATE", "95 %", "UPLIFT", "DIFFERENCE", "VERDICT", "MEAN VALUE", "DIFFERENCE"}
 	columns := len(titles) - 2 // without values

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -43,6 +44,17 @@ func TestResultsSayWhatHoldsAPromotionBack(t *testing.T) {
 	err := printResults(&out, &api.Experiment{}, &api.ExperimentResults{Variants: []api.VariantResult{v}})
 	if want := "not promoted next: its AUC must be higher"; err != nil || !strings.Contains(out.String(), want) {
 		t.Errorf("got %q, %v, want %q", out.String(), err, want)
+	}
+}
+
+func TestResultsNameThePromotedModel(t *testing.T) {
+	var out strings.Builder
+	var x api.Experiment
+	if err := json.Unmarshal([]byte(`{"promotion":{"modelId":"next","promoted":true}}`), &x); err != nil {
+		t.Fatal(err)
+	}
+	if err := printResults(&out, &x, &api.ExperimentResults{}); err != nil || !strings.Contains(out.String(), "promoted     next") {
+		t.Errorf("got %q, %v, want the promoted model", out.String(), err)
 	}
 }
 

@@ -98,7 +98,7 @@ func (c *monitorCommand) Run(ctx limited, env *environment, engine *client.Clien
 			strconv.Itoa(m.Alerts), strings.Join(notes, ", "),
 		})
 	}
-	return printTable(env.out, []string{"FAMILY", "MODEL", "REGISTRY", "RESPONSES", "RATE", "SERVED", "AUC", "ALERTS", "DRIFTED"}, rows)
+	return printTable(env.out, []string{"FAMILY", "MODEL", "REGISTRY", "RESPONSES", "RATE", "SCORES", "AUC", "ALERTS", "DRIFTED"}, rows)
 }
 
 type modelsMonitor struct {
@@ -125,7 +125,7 @@ func (c *modelsMonitor) Run(ctx limited, env *environment, engine *client.Client
 			figure(d.AUC), figure(d.LogLoss), figure(d.PSI),
 		})
 	}
-	titles := []string{"DAY", "RESPONSES", "RATE", "SERVED", "JOINED", "AUC", "LOG-LOSS", "PSI"}
+	titles := []string{"DAY", "RESPONSES", "RATE", "SCORES", "JOINED", "AUC", "LOG-LOSS", "PSI"}
 	if err := printTable(env.out, titles, rows); err != nil {
 		return err
 	}

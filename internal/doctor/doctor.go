@@ -59,7 +59,10 @@ func withoutQuorum(found []Ailment) []Ailment {
 
 // symptoms are the conditions of the alerts in deploy/prometheus that one request shows.
 var symptoms = []symptom{
-	{"praetor_leader_known", isZero, Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", findLeader}},
+	{"praetor_leader_known", func(v float64, m client.NodeMetrics) bool { return v == 0 && m["praetor_ready"] == 1 },
+		Ailment{"praetornoleader", "no leader is known: scores go on, nothing is learned or changed", findLeader}},
+	{"praetor_leader_known", func(v float64, m client.NodeMetrics) bool { return v == 0 && m["praetor_ready"] == 0 },
+		Ailment{"praetornoleader", "no leader is known to this node, and it is not ready for scores", "read GET /readyz first, and " + findLeader}},
 	{"praetor_ready", isZero, Ailment{"praetornodenotready", "the node takes no traffic", "GET /readyz says why"}},
 	{"praetor_takes_writes", func(v float64, m client.NodeMetrics) bool {
 		return v == 0 && m["praetor_ready"] == 1 && m["praetor_leader_known"] == 1 && m["praetor_disk_full"] == 0 && m["praetor_memory_full"] == 0

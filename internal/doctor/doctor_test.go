@@ -255,3 +255,12 @@ func TestDoctorSeesALogThatIsAhead(t *testing.T) {
 		t.Errorf("got %v, want praetorlogahead", got)
 	}
 }
+
+func TestANodeThatIsNotReadyIsNotSaidToScore(t *testing.T) {
+	for ready, want := range []bool{false, true} {
+		found := OfNode(client.NodeMetrics{"praetor_leader_known": 0, "praetor_ready": float64(ready)})
+		if got := strings.Contains(found[0].What, "scores go on"); got != want || found[0].Runbook != "praetornoleader" {
+			t.Errorf("ready %d: got %+v", ready, found)
+		}
+	}
+}

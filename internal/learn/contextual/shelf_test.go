@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"strconv"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -22,12 +23,15 @@ type shelf struct {
 	rounds, runs int
 	goods        []good
 	late         int // the round in which the last of the goods arrives
+	noise        int // further attributes of customers, which mean nothing
 
 	// Offers that are made at random: values are 10 to 500, and rates fall with the power slope of
 	// the value. They depend on the customer. Every churn rounds one is replaced.
 	random, churn int
 	slope         float64
 }
+
+var threeAndACheapOne = []good{{50, 0.04}, {50, 0.04}, {50, 0.03}, {10, 0.4}}
 
 // stocked is an offer's truth: its log-odds, and what age and device add to them.
 type stocked struct{ logOdds, age, device float64 }
@@ -70,6 +74,9 @@ func (s *shelf) play(t *testing.T, seed uint64, trials bool) (regret, last float
 			{Name: "age", Kind: decision.Number, Num: 45 + 15*age},
 			{Name: "device", Kind: decision.Text, Text: []string{"phone", "desk"}[device]},
 		}
+		for k := range s.noise {
+			req.Row = append(req.Row, decision.Field{Name: "noise" + strconv.Itoa(10+k), Kind: decision.Number, Num: world.NormFloat64()})
+		}
 		rate := func(i int) float64 {
 			return learn.Sigmoid(truth[i].logOdds + truth[i].age*age + truth[i].device*float64(2*device-1))
 		}
@@ -103,6 +110,7 @@ func TestRegretOfTrials(t *testing.T) {
 		{name: "the same, the cheap one 2000 decisions late", rounds: 7000, runs: 200, late: 2000, goods: []good{{300, 0.01}, {20, 0.3}}},
 		{name: "five valuable ones, 10 at 50 %", rounds: 8000, runs: 100, goods: []good{{500, 0.005}, {400, 0.005}, {300, 0.008}, {300, 0.005}, {200, 0.01}, {10, 0.5}}},
 		{name: "140 at 1 %, 20 at 14 %", rounds: 5000, runs: 100, goods: []good{{140, 0.01}, {20, 0.14}}},
+		{name: "three of 50, 10 at 40 %, 40 attributes", rounds: 2000, runs: 200, noise: 40, goods: threeAndACheapOne},
 		{name: "300 at 1 %, 20 at 3 %", rounds: 5000, runs: 100, goods: []good{{300, 0.01}, {20, 0.03}}},
 		{name: "12 offers, rates unrelated to values", rounds: 8000, runs: 100, random: 12},
 		{name: "12 offers, rates fall as values rise", rounds: 8000, runs: 100, random: 12, slope: 1},

@@ -14,7 +14,7 @@ import (
 // The constants were chosen on simulated markets: docs/contextual-bandit.md.
 const (
 	trialShare = 0.1 // of the decisions, at most
-	cheapRatio = 8   // an offer is cheap if the best expected one has at least this times its value
+	cheapRatio = 2   // an offer is cheap if the best expected one has at least this times its value
 )
 
 // leastRate keeps the divergence finite where a rate is rounded to 0.
@@ -28,8 +28,9 @@ type trial struct {
 }
 
 // trials appends the cheap offers that would be best at some rate, and returns the sum of their
-// chances. They have equal parts of the share of trials. One with the expected rate p after n
-// outcomes, which breaks even at the rate b, uses of its part
+// chances. Their parts of the share of trials are in proportion to their break-even rates: draws
+// seldom reach a high one. One with the expected rate p after n outcomes, which breaks even at
+// the rate b, uses of its part
 //
 //	(1 − b)·exp(−n·KL(p, b))
 //
@@ -39,7 +40,7 @@ type trial struct {
 // The state has no count of an offer's outcomes: n is estimated from their information.
 // Nothing here depends on a draw, so the propensities are exact.
 func (v *view) trials(dst []trial, offers []learn.Candidate, out []learn.RankScore) (_ []trial, total float64) {
-	best, worth := 0, 0.0
+	best, worth, parts := 0, 0.0, 0.0
 	for i := range out {
 		if w := out[i].Expected * offers[i].Value; w > worth {
 			best, worth = i, w
@@ -56,10 +57,10 @@ func (v *view) trials(dst []trial, offers []learn.Candidate, out []learn.RankSco
 			outcomes := float64(r.n) / (p * (1 - p))
 			chance *= math.Exp(-outcomes * divergence(p, b))
 		}
-		dst = append(dst, trial{i, b, chance})
+		dst, parts = append(dst, trial{i, b, chance}), parts+b
 	}
 	for i := range dst {
-		dst[i].chance *= v.trialShare / float64(len(dst))
+		dst[i].chance *= v.trialShare * dst[i].breakEven / parts
 		total += dst[i].chance
 	}
 	return dst, total

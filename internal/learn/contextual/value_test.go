@@ -45,6 +45,21 @@ func TestValuesThatDifferWidely(t *testing.T) {
 	}
 }
 
+// Many attributes narrow the draws, so they miss an offer that has a fifth of the others' value.
+func TestValuesThatDifferFivefold(t *testing.T) {
+	market := shelf{rounds: 1000, noise: 40, goods: threeAndACheapOne}
+	const runs = 40
+	starved := 0
+	for seed := range uint64(runs) {
+		if _, last := market.play(t, seed, true); last < starving {
+			starved++
+		}
+	}
+	if starved > 2 {
+		t.Errorf("the best offer got under 5 %% of the decisions in %d of %d runs, want at most 2", starved, runs)
+	}
+}
+
 // valued returns a view that knows a rate of 1 % of the offer "known", and a decision between it
 // and new offers. The first of the values is its own.
 func valued(t *testing.T, config string, values ...float64) (learn.RankView, *learn.RankRequest) {
@@ -103,7 +118,8 @@ func TestShareOfTrials(t *testing.T) {
 		{"less exploration", `{"exploration":0.1}`, []float64{300, 10}, 0.005, 0.01},
 		{"no exploration", `{"exploration":0}`, []float64{300, 10}, 0, 0},
 		{"an offer that cannot win", "", []float64{300, 2}, 0, 0},
-		{"similar values", "", []float64{300, 100}, 0, 0},
+		{"a third of the value", "", []float64{300, 100}, 0.05, 0.1},
+		{"similar values", "", []float64{300, 200}, 0, 0},
 		{"no values", "", []float64{1, 1}, 0, 0},
 	} {
 		v, req := valued(t, c.config, c.values...)

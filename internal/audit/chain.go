@@ -43,12 +43,6 @@ func (c *Chain) Link(e *Entry) error {
 	return nil
 }
 
-// Drop notes that the oldest entry, e, is no longer stored.
-func (c *Chain) Drop(e *Entry) {
-	c.Anchor = e.IntegrityHash
-	c.Dropped++
-}
-
 // Verify checks the stored entries, oldest first: each names its
 // predecessor and has the hash of what it says, the last one is the head, and
 // their number is right. The error is that of reading them.

@@ -90,7 +90,7 @@ func (d *captureReader) read(kind byte, payload string) error {
 	r := wire.NewReader(payload)
 	if kind == sectionTenant && d.only != 0 {
 		ordinal := wire.NewReader(payload)
-		d.skip = readUint32(&ordinal) != d.only
+		d.skip = ordinal.Uvarint32() != d.only
 	}
 	if d.skip && kind >= sectionTenant {
 		return nil
@@ -132,7 +132,7 @@ func (d *captureReader) readHead(r *wire.Reader) {
 		r.Fail("format %d, want %d", format, want)
 		return
 	}
-	applied, clock, aged, nextSpace := r.Uvarint(), r.Varint(), r.Varint(), readUint32(r)
+	applied, clock, aged, nextSpace := r.Uvarint(), r.Varint(), r.Varint(), r.Uvarint32()
 	limits := Limits{
 		MaxRows: r.Varint(), MaxAge: time.Duration(r.Varint()),
 		MaxCustomers: r.Varint(), MaxSummaries: r.Varint(), MaxOffersPerCustomer: r.Varint(),
@@ -159,12 +159,12 @@ func readCount(r *wire.Reader) int64 {
 }
 
 func readID(r *wire.Reader) decision.InteractionID {
-	return decision.InteractionID{Index: r.Uvarint(), Seq: readUint32(r)}
+	return decision.InteractionID{Index: r.Uvarint(), Seq: r.Uvarint32()}
 }
 
 func (d *captureReader) readJob(r *wire.Reader) {
 	kind := r.Uvarint()
-	j := job{kind: jobKind(min(kind, math.MaxUint8)), space: readUint32(r), from: readID(r), to: readID(r), key: strings.Clone(r.String())}
+	j := job{kind: jobKind(min(kind, math.MaxUint8)), space: r.Uvarint32(), from: readID(r), to: readID(r), key: strings.Clone(r.String())}
 	if j.kind == jobCustomer || j.kind == jobImport {
 		j.hash = r.Uvarint()
 	}
@@ -185,7 +185,7 @@ func (d *captureReader) readTenant(r *wire.Reader) {
 	if d.finishTenant(r); r.Err() != nil {
 		return
 	}
-	ordinal, space := readUint32(r), readUint32(r)
+	ordinal, space := r.Uvarint32(), r.Uvarint32()
 	if d.t != nil && ordinal <= d.t.ordinal {
 		r.Fail("tenant %d after tenant %d", ordinal, d.t.ordinal)
 	}

@@ -3,7 +3,6 @@ package history
 import (
 	"errors"
 	"fmt"
-	"math"
 
 	"github.com/praetor-engine/praetor/internal/command"
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -99,15 +98,6 @@ func readTail(r *wire.Reader, o *decision.Outcome) {
 	if resolved&flagShown != 0 {
 		o.Shown = decision.Time(r.Varint())
 	}
-}
-
-func readUint32(r *wire.Reader) uint32 {
-	v := r.Uvarint()
-	if v > math.MaxUint32 {
-		r.Fail("%d is over 32 bits", v)
-		return 0
-	}
-	return uint32(v)
 }
 
 // corruptRow is the error of a row that cannot be read.

@@ -80,7 +80,7 @@ const (
 	alertsPerInputs = 20
 )
 
-// Rules are all rules, in the order in which alerts are listed.
+// Rules are all rules.
 var Rules = []Rule{
 	{RuleEndpoint, Critical, fallbackShare, "the endpoint of an external model gives scores", "10 recent decisions, and 5 % of them all, had the fallback or a clamped score"},
 	{RuleNoResponses, Critical, silentDays, "outcomes come in every day", "no outcome came in for 2 days though the model is in use"},

@@ -102,7 +102,7 @@ func (c *Capture) Digest(f func(numbers ...uint64)) error {
 		r := reader(record)
 		id, n, sum := Hash(r.String()), r.Count(minSummary), uint64(0)
 		for range n {
-			offer, s := readUint32(&r), ReadSummary(&r)
+			offer, s := r.Uvarint32(), ReadSummary(&r)
 			sum += fingerprint(0, offers[offer], &s)
 		}
 		f(id, uint64(n), sum)

@@ -138,7 +138,7 @@ func (t *Table) insert(sh *shard, k diskKey, record []byte) {
 	c := sh.addCustomer(id)
 	sh.linkOldest(c)
 	for range n {
-		offer, summary := readUint32(&r), ReadSummary(&r)
+		offer, summary := r.Uvarint32(), ReadSummary(&r)
 		sh.rows.edit(sh.addRow(c, offer)).set(summary)
 	}
 	sh.onDisk.remove(slotHash(id), k.number())

@@ -75,7 +75,7 @@ func (r *Reader) read() (moved bool, err error) {
 		t.disk.reads.Add(1)
 		r.onDisk, r.offers = true, r.offers[:0]
 		for range in.Count(minSummary) {
-			offer, summary := readUint32(&in), ReadSummary(&in)
+			offer, summary := in.Uvarint32(), ReadSummary(&in)
 			if id := t.offers.id(offer); id != "" { // forgotten since
 				r.offers = append(r.offers, OfferSummary{id, summary})
 			}

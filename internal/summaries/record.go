@@ -1,8 +1,6 @@
 package summaries
 
 import (
-	"math"
-
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/wire"
 )
@@ -39,21 +37,12 @@ func AppendSummary(b []byte, s *decision.Summary) []byte {
 // ReadSummary reads what AppendSummary appended.
 func ReadSummary(r *wire.Reader) decision.Summary {
 	s := decision.Summary{
-		Impressions: readUint32(r), Positives: readUint32(r), Negatives: readUint32(r), LastContactAt: r.Varint(),
+		Impressions: r.Uvarint32(), Positives: r.Uvarint32(), Negatives: r.Uvarint32(), LastContactAt: r.Varint(),
 	}
 	if r.Err() == nil && s.IsZero() {
 		r.Fail("summary without a contact")
 	}
 	return s
-}
-
-func readUint32(r *wire.Reader) uint32 {
-	v := r.Uvarint()
-	if v > math.MaxUint32 {
-		r.Fail("%d is over 32 bits", v)
-		return 0
-	}
-	return uint32(v)
 }
 
 // minSummary is the size of the shortest summary with its offer's number.
@@ -72,7 +61,7 @@ func (t *Table) Loader() *Loader { return &Loader{table: t, offers: map[uint32]*
 
 // Offer reads the number and the id of an offer.
 func (l *Loader) Offer(r *wire.Reader) {
-	number, id := readUint32(r), r.String()
+	number, id := r.Uvarint32(), r.String()
 	offers := &l.table.offers
 	if r.Err() != nil {
 		return
@@ -116,7 +105,7 @@ func (l *Loader) Customer(r *wire.Reader) {
 
 // summary reads a summary and counts it; a nil offer: it cannot be read.
 func (l *Loader) summary(r *wire.Reader, customer uint64) (*offer, decision.Summary) {
-	o, s := l.offers[readUint32(r)], ReadSummary(r)
+	o, s := l.offers[r.Uvarint32()], ReadSummary(r)
 	if r.Err() != nil || o == nil {
 		return nil, s
 	}

@@ -123,6 +123,16 @@ func (r *Reader) Uvarint() uint64 {
 	return r.longUvarint()
 }
 
+// Uvarint32 reads a Uvarint that must fit 32 bits.
+func (r *Reader) Uvarint32() uint32 {
+	v := r.Uvarint()
+	if v > math.MaxUint32 {
+		r.Fail("%d is over 32 bits", v)
+		return 0
+	}
+	return uint32(v)
+}
+
 func (r *Reader) longUvarint() uint64 {
 	var v uint64
 	for shift := uint(0); shift < 64; shift += 7 {

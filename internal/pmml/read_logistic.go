@@ -88,7 +88,12 @@ func (d *reading) regression(n *node) json.RawMessage {
 		if strings.Contains(name, "=") {
 			d.refuse(p, `the name of a field cannot have "=" in it here: rename it`)
 		}
-		s.Weights[name+"="+d.category(p, name)] += sign * d.number(p, "coefficient", 0)
+		category, weight := d.category(p, name), sign*d.number(p, "coefficient", 0)
+		s.Weights[name+"="+category] += weight
+		// A code such as the postcode 01067 may be declared as a number, and is sent as text.
+		if code := p.attr("value"); code != category && strings.HasPrefix(code, "0") && strings.Trim(code, "0123456789") == "" && d.inputs[name].kind == typeString {
+			s.Weights[name+"="+code] += weight
+		}
 	}
 	return d.marshal(n, s)
 }

@@ -149,6 +149,16 @@ func TestCategoriesHaveTheTypeOfTheirField(t *testing.T) {
 	f("string", "2.0", decision.Field{Kind: decision.Text, Text: "2.0"})
 }
 
+func TestACodeWithALeadingZeroMayBeSentAsText(t *testing.T) {
+	var res learn.Result
+	view := read(t, []byte(strings.NewReplacer("double", "integer", "2.0", "01067").Replace(regressionX))).view(t)
+	view.Score(&learn.Request{Row: decision.Row{{Name: "x", Kind: decision.Number, Num: 1067}}}, &res)
+	want := res.Score
+	if view.Score(&learn.Request{Row: decision.Row{{Name: "x", Kind: decision.Text, Text: "01067"}}}, &res); res.Score != want || want <= 0.5 {
+		t.Errorf("score = %v, want %v as of the number", res.Score, want)
+	}
+}
+
 func TestWhatChangesScoresIsRefusedByName(t *testing.T) {
 	f := func(document, want string, oldnew ...string) {
 		t.Helper()

@@ -94,7 +94,7 @@ type Config struct {
 	DecisionBytes       *Size `env:"PRAETOR_DECISION_BYTES" placeholder:"SIZE" help:"Memory of the decisions that wait on this node for their outcomes, about 120 bytes each; beyond it a sample is remembered (${env}; 512 MiB, at most a quarter of --max-memory)."`
 	DecisionTenantBytes *Size `env:"PRAETOR_DECISION_TENANT_BYTES" placeholder:"SIZE" help:"How much of it one tenant's decisions may take (${env}; 256 MiB, at most an eighth of --max-memory)."`
 
-	MonitorScores int           `env:"PRAETOR_MONITOR_SCORES" default:"262144" placeholder:"N" help:"Served scores that wait on this node for their outcomes, 16 bytes each; 0: what is served is not monitored (${env}; ${default})."`
+	MonitorScores int           `env:"PRAETOR_MONITOR_SCORES" default:"524288" placeholder:"N" help:"Served scores that wait on this node for their outcomes, 16 bytes each; 0: what is served is not monitored (${env}; ${default})."`
 	MonitorWindow time.Duration `env:"PRAETOR_MONITOR_WINDOW" default:"24h" placeholder:"D" help:"How long an outcome may follow a score, at most 168h (${env}; ${default})."`
 
 	DecisionLogDir        string        `env:"PRAETOR_DECISION_LOG_DIR" type:"path" placeholder:"DIR" help:"Where decisions are logged that are to be; decisions in the data directory when not set (${env})."`

@@ -23,6 +23,15 @@ type DecisionID struct {
 // DecisionPrefix starts the text of every decision id.
 const DecisionPrefix = "dec_"
 
+// KeyedPrefix starts the id of a ranking with an idempotency key.
+const KeyedPrefix = "key_"
+
+// MadeByEngine reports whether the id of a decision is not the client's own.
+func MadeByEngine(id string) bool {
+	_, ok := ParseDecisionID(id)
+	return ok || strings.HasPrefix(id, KeyedPrefix)
+}
+
 const (
 	decisionIDBytes = 15
 	randomBits      = 56

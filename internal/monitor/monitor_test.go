@@ -472,3 +472,27 @@ func BenchmarkJoin(b *testing.B) {
 		})
 	}
 }
+
+// A customer is ranked again before the first answer comes, at this node and at another.
+func TestAnOutcomeJoinsTheScoreOfItsOwnDecision(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	for _, first := range []string{decision.NewDecisionID(1, noon, rng).String(), decision.KeyedPrefix + "a", "own"} {
+		here, other := NewRecorder(1024, DefaultWindow), NewRecorder(1024, DefaultWindow)
+		serve := func(r *Recorder, id string, score float64) {
+			track := r.Track("t", "t", "m")
+			track.Serve(track.Subject(id, "c"), noon, "o", score, 0)
+		}
+		serve(here, first, 0.9)
+		serve(here, decision.NewDecisionID(1, noon, rng).String(), 0.1)
+		serve(other, decision.NewDecisionID(2, noon, rng).String(), 0.1)
+		for id, want := range map[string]float64{first: 0.9, "": 0.1} {
+			here.Join("t", &decision.Outcome{DecisionID: id, CustomerID: "c", OfferID: "o", At: int64(noon)}, 0, yes)
+			if d := here.Take(noon); len(d) != 1 || math.Abs(math.Exp(-d[0].LogLoss)-want) > 1e-6 {
+				t.Errorf("an outcome of %q: got %+v, want the score %v", id, d, want)
+			}
+		}
+		if first != "own" && other.Join("t", &decision.Outcome{DecisionID: first, CustomerID: "c", OfferID: "o", At: int64(noon)}, 0, yes) {
+			t.Errorf("an outcome of %s was joined by another node too", first)
+		}
+	}
+}

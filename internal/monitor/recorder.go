@@ -12,8 +12,8 @@ import (
 	"github.com/praetor-engine/praetor/internal/decision"
 )
 
-// DefaultScores is how many served scores a node keeps: 4 MiB.
-const DefaultScores = 1 << 18
+// DefaultScores is how many served scores a node keeps: 8 MiB.
+const DefaultScores = 1 << 19
 
 // DefaultWindow is how long outcomes are joined to a served score, in
 // milliseconds.
@@ -145,27 +145,20 @@ func (r *Recorder) Forget(model string) {
 	}
 }
 
-// Subject is whom scores are served to: the key under which outcomes find them.
+// Subject is whom scores are served to: the keys under which outcomes find them.
 // The zero value is nobody's.
-type Subject struct{ hash uint64 }
+type Subject struct{ decision, customer uint64 }
 
-// Subject returns that of a decision where it has an id, else of a customer. Of
-// neither, and of one that is not in the sample, scores are only counted.
+// Subject returns that of a decision and its customer. A client that gave its own id sends that
+// with its outcomes. One that did not may name only the customer, so its scores wait under both.
+// Scores of nobody, and of those that are not in the sample, are only counted.
 func (t *Track) Subject(decisionID, customerID string) (s Subject) {
 	if t == nil {
 		return s
 	}
-	table := t.recorder.table
-	switch {
-	case decisionID != "":
-		s.hash = table.subject(kindDecision, t.hash, decisionID)
-	case customerID != "":
-		s.hash = table.subject(kindCustomer, t.hash, customerID)
-	default:
-		return s
-	}
-	if !table.sampled(s.hash) {
-		s.hash = 0
+	s.decision = t.recorder.table.sampledSubject(kindDecision, t.hash, decisionID)
+	if decisionID == "" || customerID != "" && decision.MadeByEngine(decisionID) {
+		s.customer = t.recorder.table.sampledSubject(kindCustomer, t.hash, customerID)
 	}
 	return s
 }
@@ -188,10 +181,11 @@ func (t *Track) Serve(s Subject, at decision.Time, offerID string, score float64
 		all = t.scores.Load()
 	}
 	copies := *all
-	copies[(uint64(at)^s.hash>>8)&uint64(len(copies)-1)].bins[BinOf(score)].Add(1)
-	if s.hash != 0 && rank < MaxRanks {
-		table := t.recorder.table
-		table.put(s.hash, offerID, t.slot, at, score)
+	copies[(uint64(at)^(s.decision^s.customer)>>8)&uint64(len(copies)-1)].bins[BinOf(score)].Add(1)
+	for _, subject := range [...]uint64{s.decision, s.customer} {
+		if subject != 0 && rank < MaxRanks {
+			t.recorder.table.put(subject, offerID, t.slot, at, score)
+		}
 	}
 }
 
@@ -201,8 +195,10 @@ func (t *Track) ServeRanking(s Subject, at decision.Time, n int, next func(rank 
 	if t == nil {
 		return
 	}
-	if s.hash != 0 {
-		t.recorder.table.touch(s.hash)
+	for _, subject := range [...]uint64{s.decision, s.customer} {
+		if subject != 0 {
+			t.recorder.table.touch(subject)
+		}
 	}
 	for rank := range n {
 		offerID, score := next(rank)
@@ -290,14 +286,15 @@ func (r *Recorder) mature(now decision.Time) {
 func (r *Recorder) search(tenant uint64, o *decision.Outcome, slot int) (word uint64, ok bool) {
 	t := r.table
 	try := func(kind uint64, id, offer string) bool {
-		if subject := t.subject(kind, tenant, id); t.sampled(subject) {
+		if subject := t.sampledSubject(kind, tenant, id); subject != 0 {
 			word, ok = t.find(subject, offer, slot, o.At)
 		}
 		return ok
 	}
 	switch {
-	case o.DecisionID != "" && try(kindDecision, o.DecisionID, o.OfferID):
-	case o.DecisionID != "" && o.OfferID != "" && try(kindDecision, o.DecisionID, ""):
+	case try(kindDecision, o.DecisionID, o.OfferID):
+	case o.OfferID != "" && try(kindDecision, o.DecisionID, ""):
+	case decision.MadeByEngine(o.DecisionID): // the customer's score may be of another visit
 	case try(kindCustomer, o.CustomerID, o.OfferID):
 	case o.OfferID != "" && slot >= 0 && try(kindCustomer, o.CustomerID, ""):
 	}

@@ -87,8 +87,16 @@ func (t *table) key(subject uint64, offerID string) uint64 {
 
 func inSample(key uint64, level uint32) bool { return key&(1<<level-1) == 0 }
 
-// sampled reports whether the subject's scores are stored.
-func (t *table) sampled(subject uint64) bool { return inSample(subject>>32, t.level.Load()) }
+// sampledSubject is subject, or 0 without an id or if its scores are not stored.
+func (t *table) sampledSubject(kind, tenant uint64, id string) uint64 {
+	if id == "" {
+		return 0
+	}
+	if subject := t.subject(kind, tenant, id); inSample(subject>>32, t.level.Load()) {
+		return subject
+	}
+	return 0
+}
 
 // bucket returns the place of a key's first bucket, in its subject's region; the
 // second one is next to it.

@@ -133,25 +133,23 @@ func (s *Store) NewID(dst []byte, tenant uint32, family string, at decision.Time
 // KeySize is the size of what tells a ranking with an idempotency key from all others.
 const KeySize = 13
 
-const keyedPrefix = "key_"
-
 // AppendKeyedID appends the id of a ranking with an idempotency key: the key and the mark of the family.
 // Every node makes the same one. It names no node and no time, so it counts as a client's id.
 func AppendKeyedID(dst []byte, key [KeySize]byte, family string) []byte {
 	var raw [KeySize + 2]byte
 	binary.BigEndian.PutUint16(raw[copy(raw[:], key[:]):], Mark(family))
-	return decision.IDEncoding.AppendEncode(append(dst, keyedPrefix...), raw[:])
+	return decision.IDEncoding.AppendEncode(append(dst, decision.KeyedPrefix...), raw[:])
 }
 
 // Keyed reports whether an id is that of a ranking with an idempotency key.
-func Keyed(id string) bool { return strings.HasPrefix(id, keyedPrefix) }
+func Keyed(id string) bool { return strings.HasPrefix(id, decision.KeyedPrefix) }
 
 // MarkOf returns the mark in an id that the engine made.
 func MarkOf(id string) (mark uint16, ok bool) {
 	if made, ok := decision.ParseDecisionID(id); ok {
 		return uint16(made.Random), true
 	}
-	text, ok := strings.CutPrefix(id, keyedPrefix)
+	text, ok := strings.CutPrefix(id, decision.KeyedPrefix)
 	if !ok {
 		return 0, false
 	}

@@ -13,12 +13,12 @@ import (
 func alias(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
 // count counts the score of one row for the model's monitoring.
-func (a *Answer) count(served string, req *Request) {
+func (a *Answer) count(req *Request) {
 	track, offerID, candidates := a.target.Track, req.Offer.ID, 1
 	if a.Chosen >= 0 {
 		offerID, candidates = a.Arms[a.Chosen].OfferID, len(a.Arms)
 	}
-	track.Serve(track.Subject(served, req.CustomerID), req.At, offerID, a.Result.Score, 0)
+	track.Serve(track.Subject(a.DecisionID, req.CustomerID), req.At, offerID, a.Result.Score, 0)
 	if a.target.chooses() {
 		track.Choose(offerID, candidates, func(i int) string { return a.Arms[i].OfferID })
 	}
@@ -26,9 +26,9 @@ func (a *Answer) count(served string, req *Request) {
 
 // countRanking counts the scores of a ranking for the model's monitoring; what a
 // bandit chose is its first offer.
-func (a *Answer) countRanking(served string, req *Request) {
+func (a *Answer) countRanking(req *Request) {
 	track := a.target.Track
-	track.ServeRanking(track.Subject(served, req.CustomerID), req.At, len(a.Ranked), func(rank int) (string, float64) {
+	track.ServeRanking(track.Subject(a.DecisionID, req.CustomerID), req.At, len(a.Ranked), func(rank int) (string, float64) {
 		return req.Offers[a.Ranked[rank].Index].ID, a.Ranked[rank].Score
 	})
 	if a.target.chooses() {

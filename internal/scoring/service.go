@@ -115,8 +115,8 @@ func (s *Service) Rank(ctx context.Context, req *Request, a *Answer) error {
 		return nil
 	}
 	s.answeredBy(a.target.ModelType).rankings.Add(1)
-	served := s.name(req, a, true)
-	a.countRanking(served, req)
+	s.name(req, a, true)
+	a.countRanking(req)
 	s.countDecision(req, a, a.Ranked[0].Degraded)
 	s.logRanking(req, a)
 	s.remember(req, a)
@@ -173,23 +173,20 @@ func (b *Batch) ID() string { return b.model.ID }
 func (s *Service) answer(ctx context.Context, route string, serve bool, req *Request, a *Answer) {
 	s.score(ctx, req, a)
 	s.answeredBy(a.target.ModelType).scores.Add(1)
-	served := s.name(req, a, false)
+	s.name(req, a, false)
 	if serve {
-		a.count(served, req)
+		a.count(req)
 		s.countDecision(req, a, a.Result.Degraded)
 	}
 	s.log(route, req, a)
 }
 
 // name gives the decision its id: the client's own, else a new one for a ranking and
-// where the decision is to be logged, whether it is in the sample or not. It returns the
-// id under which the scores wait for their outcomes: the client's own, as a client
-// that names no decision need not do so in outcomes; without a customer any is
-// better than none.
-func (s *Service) name(req *Request, a *Answer, ranking bool) (served string) {
+// where the decision is to be logged, whether it is in the sample or not.
+func (s *Service) name(req *Request, a *Answer, ranking bool) {
 	a.DecisionID = req.DecisionID
 	if a.DecisionID != "" || !ranking && a.target.Log == nil {
-		return a.DecisionID
+		return
 	}
 	if req.Key != (Key{}) {
 		a.newID = pending.AppendKeyedID(a.newID[:0], req.Key, a.target.Family)
@@ -197,10 +194,6 @@ func (s *Service) name(req *Request, a *Answer, ranking bool) (served string) {
 		a.newID = s.config.Pending.NewID(a.newID[:0], a.target.Ordinal, a.target.Family, req.At, req.Rand)
 	}
 	a.DecisionID = alias(a.newID)
-	if req.CustomerID != "" {
-		return ""
-	}
-	return a.DecisionID
 }
 
 // sample lets the other models of the experiment score a share of the requests,

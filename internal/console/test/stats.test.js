@@ -550,3 +550,12 @@ test("no offer stands out next to a new one that is twice as good", () => {
   assert.equal(named(0.3), 0);
   assert.ok(named(0.05) >= 8);
 });
+
+test("an offer does not win by losing most of its noes for long", (t) => {
+  const random = generator(23), rates = { A: 0.2, B: 0.12, C: 0.1, D: 0.07 }, left = 0.07 + 0.93 * 0.15;
+  const named = (ofD) => Array.from({ length: 100 }, () => shown(tenant(random, (id, ago) => ({ web: (id === "D" && ofD(ago)) || [150, rates[id]] }), Object.keys(rates))).named);
+  const wins = (offer, ofD) => named(ofD).filter((id) => id === offer).length, lost = (days) => (ago) => ago < days && [Math.round(150 * left), 0.07 / left];
+  const got = { lost9: wins("D", lost(9)), lost11: wins("D", lost(11)), steady: wins("A", lost(0)), better: wins("D", (ago) => ago < 9 && [150, 0.33]), lessOften: wins("A", (ago) => ago < 9 && [30, 0.07]) };
+  t.diagnostic(JSON.stringify(got));
+  assert.ok(got.lost9 <= 2 && got.lost11 <= 2 && got.steady >= 98 && got.better >= 95 && got.lessOften >= 95);
+});

@@ -200,7 +200,14 @@ export function lostNoes(week: Periods, days: Count[], z: number): { newest: num
       if (contacts(days[newest]) && upper < least && halved(noes(during), noes(others), z) && !explained(during, upper)) [found, least] = [{ newest, oldest, during }, upper];
     }
   }
-  return found ?? lostImpressions(week, days, z);
+  return found ?? lostImpressions(week, days, z) ?? (fewerNoes(week, z) && days.length ? { newest: 0, oldest: days.length - 1, during: week } : undefined);
+}
+
+/** Whether an offer's share rose by half since the week before, in the same channels, by under half as many noes and no more yeses.
+ *  Where yeses are rare, most noes can get lost before their share halves. */
+function fewerNoes(week: Periods, z: number): boolean {
+  const pair = moved(week, z), [now, was] = [week.positives, week.previous.positives];
+  return !!pair && share(pair[0]) > 1.5 * share(pair[1]) && 2 * noes(week).positives < noes(week.previous).positives && now - was < z * Math.sqrt(now + was);
 }
 
 /** The days on which an offer had answers and next to no impressions, if its share of yeses was surely higher on them. Its explicit noes

@@ -126,10 +126,10 @@ func (s *Server) respondBulk(rq *request) error {
 }
 
 // incomplete returns an error if an outcome failed that another try may record. It is for connectors,
-// which read only the status of an answer.
+// which read only the status of an answer. A node that is away for hours must not stop all their outcomes.
 func incomplete(results []outcomes.Result) error {
 	for i := range results {
-		if err := results[i].Err; err != nil {
+		if err := results[i].Err; err != nil && err != outcomes.ErrAway {
 			switch decision.KindOf(err) {
 			case decision.KindUnavailable, decision.KindIndeterminate, decision.KindRateLimited:
 				return &decision.Error{Kind: decision.KindIndeterminate, Reason: "incomplete",

@@ -237,6 +237,9 @@ func TestAConnectorHearsOfOutcomesThatItMustSendAgain(t *testing.T) {
 			t.Errorf("%v: got %v", kind, err)
 		}
 	}
+	if err := incomplete([]outcomes.Result{{}, {Err: outcomes.ErrAway}}); err != nil {
+		t.Errorf("a node that is away stops the connector: %v", err)
+	}
 	a := startAPI(t)
 	a.must(200, post, "/api/v1/respond/bulk?partial=false&strict=true", a.service, `{"outcomes":[{"customerId":"c","outcome":"accept"},{"customerId":"c","outcome":"nonsense"}]}`)
 }

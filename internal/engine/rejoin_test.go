@@ -125,6 +125,30 @@ func TestAnswersWhileANodeRestarts(t *testing.T) {
 	}
 }
 
+// Clients repeat a 503, and not a 404.
+func TestAnAnswerWithoutItsCustomerCanWaitForItsNode(t *testing.T) {
+	t.Parallel()
+	lead, others := leader(t, trio(t))
+	m := others[0].model("m", decision.EpsilonGreedy)
+	open, _ := others[0].decide(m.ID, "c1", travel)
+	answered, _ := others[0].decide(m.ID, "c2", travel)
+	respond := func(id, key string) machine.OutcomeResult {
+		results, _, err := lead.Outcomes.Respond(lead.ctx, lead.w(), now(), []machine.OutcomeInput{{Outcome: decision.Outcome{DecisionID: id, Type: "accept", IdempotencyKey: key}, Fingerprint: 1}}, nil)
+		if err != nil {
+			return machine.OutcomeResult{Err: err}
+		}
+		return results[0]
+	}
+	until(t, lead.ctx, func() bool { return respond(answered, "first").Err == nil })
+	others[0].stop()
+	for _, key := range []string{"", "second"} {
+		until(t, lead.ctx, func() bool { return respond(open, key).Err == outcomes.ErrAway })
+	}
+	until(t, lead.ctx, func() bool { return respond(answered, "first").Duplicate })
+	others[0].again(t)
+	until(t, lead.ctx, func() bool { return respond(open, "second").Err == nil })
+}
+
 func TestAnswersWhileANodeIsCutOff(t *testing.T) {
 	t.Parallel()
 	withBothIDs(t, func(t *testing.T, clientIDs bool) {

@@ -292,5 +292,5 @@ const ReasonDecisionUnknown = "decision_unknown"
 // ErrNoDecision refuses an outcome that cannot do without its decision.
 func ErrNoDecision(o *decision.Outcome) error {
 	return &decision.Error{Kind: decision.KindNotFound, Reason: ReasonDecisionUnknown, Msg: fmt.Sprintf(
-		"decision %.60q is not remembered (its reward window is over, its node is down, it was not in the sample, or its attributes were too large), or it did not have the offer; send modelId, customerId, offerId and attributes with the outcome", o.DecisionID)}
+		"decision %.60q is not remembered (its reward window is over, its node has crashed, it was not in the sample, or its attributes were too large), or it did not have the offer; send modelId, customerId, offerId and attributes with the outcome", o.DecisionID)}
 }

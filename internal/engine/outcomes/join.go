@@ -35,13 +35,22 @@ func (q *search) certain() bool {
 
 var errAmbiguous = &decision.Error{Kind: decision.KindConflict, Reason: "decision_ambiguous", Msg: "several families have a decision with this decisionId; send modelId with the outcome"}
 
+// ErrAway refuses an outcome that cannot do without its decision, while the node that may have it does not answer.
+var ErrAway = &decision.Error{Kind: decision.KindUnavailable, Reason: "decision_away",
+	Msg: "the node that made this decision does not answer; try again, also at another node, or send customerId with the outcome"}
+
 // join completes outcomes by their decisions: what an outcome brings itself wins. It returns
-// the errors of those that may not have the decision; they are left as they are.
+// the errors of those that may not have the decision; they are left as they are. One with ErrAway
+// may still be a repetition.
 func (s *Outcomes) join(ctx context.Context, t catalogue.Tenant, w *core.Write, outcomes []machine.OutcomeInput) (refused map[*decision.Outcome]error, _ error) {
 	by := &w.Principal
 	scope, running := by.Scope, s.experimentsOf(t.ID, by.Scope)
 	take := func(q *search) {
-		if err := s.take(q, by, &running); err != nil {
+		err := s.take(q, by, &running)
+		if err == nil && q.away && !q.outcome.Joined && q.outcome.CustomerID == "" {
+			err = ErrAway
+		}
+		if err != nil {
 			if refused == nil {
 				refused = map[*decision.Outcome]error{}
 			}

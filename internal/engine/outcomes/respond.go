@@ -54,7 +54,7 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 			o.At = int64(now)
 		}
 		err := checkOutcome(&o.Outcome, now)
-		if refusal := refused[&o.Outcome]; refusal != nil {
+		if refusal := refused[&o.Outcome]; refusal != nil && (refusal != ErrAway || o.IdempotencyKey == "") {
 			err = refusal
 		} else if err == nil && !o.Joined && !s.mayTeach(&w.Principal, o.ModelID) { // join has checked the others
 			err = core.ErrScope
@@ -79,7 +79,9 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 		if dst[i].Err == nil {
 			dst[i] = results[next]
 			next++
-			if o := &outcomes[i-from].Outcome; dst[i].Duplicate && o.DecisionID != "" && !s.answerAgain(t, o, dst[i].ID) {
+			if o := &outcomes[i-from].Outcome; refused[o] == ErrAway && decision.KindOf(dst[i].Err) == decision.KindNotFound {
+				dst[i].Err = ErrAway
+			} else if dst[i].Duplicate && o.DecisionID != "" && !s.answerAgain(t, o, dst[i].ID) {
 				gone = append(gone, i-from)
 			}
 		}

@@ -36,6 +36,11 @@ func (r *residual) add(o residual) {
 // surprise is the sum in standard errors. One unlikely success alone gives little.
 func (r *residual) surprise() float64 { return math.Abs(r.sum) / math.Sqrt(r.variance+1) }
 
+// surpriseLimit is the surprise that chance gives to one of so many residuals once in ten times, by Bonferroni.
+func surpriseLimit(residuals int) float64 {
+	return math.Sqrt2 * math.Erfcinv(0.1/float64(max(residuals, 1)))
+}
+
 // misfits returns the worst misfits of the first rows, and the surprise that makes one.
 func (m *model) misfits(d *design, rows int) (worst []uint32, limit float64) {
 	all := make([]residual, len(m.crosses()))
@@ -52,7 +57,7 @@ func (m *model) misfits(d *design, rows int) (worst []uint32, limit float64) {
 			worst = append(worst, uint32(h))
 		}
 	}
-	limit = math.Sqrt2 * math.Erfcinv(0.1/float64(max(len(worst), 1))) // by Bonferroni
+	limit = surpriseLimit(len(worst))
 	worst = slices.DeleteFunc(worst, func(h uint32) bool { return !(all[h].surprise() > limit) })
 	slices.SortStableFunc(worst, func(a, b uint32) int { return cmp.Compare(all[b].surprise(), all[a].surprise()) })
 	return worst[:min(len(worst), maxMisfits)], limit

@@ -223,3 +223,40 @@ func TestAFixedPriceHasNoSlope(t *testing.T) {
 		t.Errorf("the mean score is off by %.4f", off)
 	}
 }
+
+// discounted has four offers whose prices differ a hundredfold. Each sells better when it is cheaper.
+type discounted uint64
+
+var listPrices = [...]float64{10, 30, 200, 1000}
+
+func discountedRate(factor float64) float64 { return learn.Sigmoid(-1.5 - 1.2*math.Log(factor)) }
+
+func (seed discounted) Scan(_ context.Context, f func(*learn.Example) error) (err error) {
+	rng := newRand(uint64(seed))
+	for i := 0; i < 16_000 && err == nil; i++ {
+		offer, factor := rng.IntN(len(listPrices)), 0.7+0.5*rng.Float64()
+		row := worldRow(offer, []float64{factor * listPrices[offer], rng.NormFloat64(), rng.NormFloat64()})
+		err = f(&learn.Example{ID: decision.InteractionID{Index: uint64(i) + 1}, Row: row, OfferID: row[3].Text, Positive: rng.Float64() < discountedRate(factor), Weight: 1})
+	}
+	return err
+}
+
+func TestThePriceOfACheapOfferCounts(t *testing.T) {
+	runs, want := float64(*slopeRuns), discountedRate(0.7)-discountedRate(1.2)
+	var gains [len(listPrices)]float64
+	for seed := range discounted(runs) {
+		view, _ := train(t, `{}`, seed, 1)
+		for offer, price := range listPrices {
+			var low, high learn.Result
+			view.Score(&learn.Request{Row: worldRow(offer, []float64{0.7 * price, 0, 0})}, &low)
+			view.Score(&learn.Request{Row: worldRow(offer, []float64{1.2 * price, 0, 0})}, &high)
+			gains[offer] += (low.Score - high.Score) / runs
+		}
+	}
+	t.Logf("a lower price gains %.3f, for %.3f", gains, want)
+	for offer, got := range gains {
+		if math.Abs(got-want) > 0.4*want {
+			t.Errorf("a list price of %v: got a gain of %.3f, want about %.3f", listPrices[offer], got, want)
+		}
+	}
+}

@@ -190,8 +190,8 @@ func (t *training) fitWith(ctx context.Context, offers *column, opts *learn.Trai
 	if err != nil || heldOut == 0 {
 		return m, metrics, err
 	}
-	crosses, numbers := m.hasMisfits(t.d), m.missedNumbers(ctx, t.d)
-	if !crosses && len(numbers) == 0 {
+	crosses, numbers, slopes := m.hasMisfits(t.d), m.missedNumbers(ctx, t.d), m.missedSlopes(t.d)
+	if !crosses && len(numbers)+len(slopes) == 0 {
 		return m, metrics, ctx.Err()
 	}
 	p.Epoch = func(ctx context.Context, m *model, rows int) error {
@@ -200,6 +200,9 @@ func (t *training) fitWith(ctx context.Context, offers *column, opts *learn.Trai
 		}
 		for _, b := range numbers {
 			m.correctNumbers(ctx, t.d, b, rows)
+		}
+		for i := 0; i < len(slopes) && ctx.Err() == nil; i++ {
+			m.correctSlope(t.d, &slopes[i], rows)
 		}
 		if crosses {
 			return m.correct(ctx, t.d, rows)

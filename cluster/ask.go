@@ -21,6 +21,9 @@ type Answer struct {
 // askTimeout is how long Ask waits for members that do not answer.
 const askTimeout = time.Second
 
+// slowAnswer is how long AskMember waits for a member that runs.
+const slowAnswer = 3 * time.Second
+
 // Ask sends a question to every other member and returns the answers. It is for what only one
 // node knows and the log does not have.
 func (n *Node) Ask(ctx context.Context, question []byte) []Answer {
@@ -44,11 +47,11 @@ func (n *Node) Ask(ctx context.Context, question []byte) []Answer {
 // AskMember sends a question to one other member. Its error is the member's own, or
 // KindUnavailable: with the reason "overloaded" when it runs and is too slow, else it cannot be reached.
 func (n *Node) AskMember(ctx context.Context, id string, question []byte) ([]byte, error) {
-	limited, cancel := context.WithTimeout(ctx, nodeport.Patience)
+	limited, cancel := context.WithTimeout(ctx, slowAnswer)
 	defer cancel()
 	reply, err := n.ask(limited, id, question)
 	if errors.Is(err, nodeport.ErrLate) && ctx.Err() == nil {
-		err = logentry.Unavailable(logentry.ReasonOverloaded, err, "node %s runs, but has not answered in %v; try again later", id, nodeport.Patience)
+		err = logentry.Unavailable(logentry.ReasonOverloaded, err, "node %s runs, but has not answered in %v; try again later", id, slowAnswer)
 	}
 	return reply, err
 }

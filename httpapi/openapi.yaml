@@ -325,6 +325,7 @@ paths:
         are not in an export: give config with them. A key of config or learningConfig that this build does not know is refused (400), as in a create:
         upgrade first, or give that field without the key. The body may have 64 MiB.
         Of that, `config`, `predictors` and the other settings may have 8 times the size of an ordinary body, and less on a node with under 1 GiB (413).
+        The model may have at most a twentieth of the node's `--max-memory` (413).
       parameters:
         - {$ref: "#/components/parameters/Tenant"}
         - {$ref: "#/components/parameters/RequestId"}

@@ -19,6 +19,8 @@ const (
 	// pingInterval and linkTimeout detect a peer that is gone without closing.
 	pingInterval = 500 * time.Millisecond
 	linkTimeout  = 2 * time.Second
+	// quietTimeout ends a question to a peer that answers no pings either. Questions are many, and would reach maxCalls.
+	quietTimeout = time.Second
 	// dialTimeout is short: without a connection nothing has been sent, and
 	// another try costs nothing.
 	dialTimeout = time.Second
@@ -28,11 +30,7 @@ const (
 	maxCalls = 1024
 )
 
-// Patience is longer than it takes to notice that a peer is gone. So one that has not answered
-// after it is only slow.
-const Patience = dialTimeout + linkTimeout + pingInterval
-
-// ErrLate is wrapped when the connection lived, but the answer did not come in time.
+// ErrLate is wrapped when the peer runs, but the answer did not come in time.
 var ErrLate = errors.New("no answer in time")
 
 // errBroken is wrapped when a connection ended before the answer came.
@@ -154,15 +152,27 @@ func (l *Links) Ask(ctx context.Context, id, address string, op byte, payload []
 	} else if err != nil {
 		return nil, logentry.Retry(err, "node %s at %s cannot be reached", id, address)
 	}
-	select {
-	case a := <-got:
-		if errors.Is(a.err, errBroken) {
-			return nil, logentry.Retry(a.err, "node %s at %s did not answer", id, address)
+	defer conn.forget(call)
+	look := time.NewTicker(quietTimeout)
+	defer look.Stop()
+	for {
+		select {
+		case a := <-got:
+			if errors.Is(a.err, errBroken) {
+				return nil, logentry.Retry(a.err, "node %s at %s did not answer", id, address)
+			}
+			return a.payload, a.err
+		case <-look.C:
+			if op == OpAsk && conn.quiet() {
+				return nil, logentry.Unavailable("", nil, "node %s at %s has sent nothing for %v", id, address, quietTimeout)
+			}
+		case <-ctx.Done():
+			err := ctx.Err()
+			if !conn.quiet() {
+				err = fmt.Errorf("%w: %w", ErrLate, err)
+			}
+			return nil, logentry.Unavailable("", err, "node %s at %s has not answered in time", id, address)
 		}
-		return a.payload, a.err
-	case <-ctx.Done():
-		conn.forget(call)
-		return nil, logentry.Unavailable("", fmt.Errorf("%w: %w", ErrLate, ctx.Err()), "node %s at %s has not answered in time", id, address)
 	}
 }
 
@@ -204,6 +214,13 @@ func (l *Link) alive() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.err == nil
+}
+
+// quiet reports whether nothing has arrived for quietTimeout.
+func (l *Link) quiet() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Until(l.until) <= linkTimeout-quietTimeout
 }
 
 // Send sends a request. On an error it was certainly not sent; otherwise done

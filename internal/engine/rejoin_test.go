@@ -132,8 +132,9 @@ func TestAnAnswerWithoutItsCustomerCanWaitForItsNode(t *testing.T) {
 	m := others[0].model("m", decision.EpsilonGreedy)
 	open, _ := others[0].decide(m.ID, "c1", travel)
 	answered, _ := others[0].decide(m.ID, "c2", travel)
+	w := lead.w()
 	respond := func(id, key string) machine.OutcomeResult {
-		results, _, err := lead.Outcomes.Respond(lead.ctx, lead.w(), now(), []machine.OutcomeInput{{Outcome: decision.Outcome{DecisionID: id, Type: "accept", IdempotencyKey: key}, Fingerprint: 1}}, nil)
+		results, _, err := lead.Outcomes.Respond(lead.ctx, w, now(), []machine.OutcomeInput{{Outcome: decision.Outcome{DecisionID: id, Type: "accept", IdempotencyKey: key}, Fingerprint: 1}}, nil)
 		if err != nil {
 			return machine.OutcomeResult{Err: err}
 		}
@@ -145,6 +146,8 @@ func TestAnAnswerWithoutItsCustomerCanWaitForItsNode(t *testing.T) {
 		until(t, lead.ctx, func() bool { return respond(open, key).Err == outcomes.ErrAway })
 	}
 	until(t, lead.ctx, func() bool { return respond(answered, "first").Duplicate })
+	w.Principal.Scope = &catalogue.KeyScope{Families: []string{m.Family}}
+	until(t, lead.ctx, func() bool { return respond(open, "second").Err == outcomes.ErrAway })
 	others[0].again(t)
 	until(t, lead.ctx, func() bool { return respond(open, "second").Err == nil })
 }

@@ -68,7 +68,7 @@ type Stats struct {
 	NoMajority        bool    `metric:"replica_no_majority" help:"1 when the nodes' states differ, and no state is that of most nodes. All stay in service."`
 	Alerts            int     `metric:"alerts" help:"Open alerts of all tenants' models, without those of severity info and snoozed ones. The same on every node."`
 	OutcomesJoined    uint64  `metric:"monitor_outcomes_joined_total" help:"Outcomes joined to scores that this node served."`
-	MonitorSample     float64 `metric:"monitor_sample_share" help:"Share of the customers whose served scores wait for outcomes here; 0: none, monitoring of scores is off."`
+	MonitorSample     float64 `metric:"monitor_sample_share" help:"Share of the decisions and customers whose served scores wait for outcomes here; 0: none, monitoring of scores is off."`
 	MonitorLost       uint64  `metric:"monitor_lost_total" help:"Bundles of figures of served scores dropped because there was no quorum."`
 	EndpointCalls     uint64  `metric:"endpoint_queries_total" help:"Scores asked of the endpoints of external models."`
 	DegradedScores    uint64  `metric:"endpoint_degraded_total" help:"Scores of external models answered with a fallback."`

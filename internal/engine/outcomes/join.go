@@ -37,7 +37,7 @@ var errAmbiguous = &decision.Error{Kind: decision.KindConflict, Reason: "decisio
 
 // ErrAway refuses an outcome that cannot do without its decision, while the node that may have it does not answer.
 var ErrAway = &decision.Error{Kind: decision.KindUnavailable, Reason: "decision_away",
-	Msg: "the node that made this decision does not answer; try again, also at another node, or send customerId with the outcome"}
+	Msg: "a node that may have this decision does not answer; try again, also at another node, or send customerId with the outcome"}
 
 // join completes outcomes by their decisions: what an outcome brings itself wins. It returns
 // the errors of those that may not have the decision; they are left as they are. One with ErrAway

@@ -54,7 +54,11 @@ func (s *Outcomes) Respond(ctx context.Context, w core.Write, now decision.Time,
 			o.At = int64(now)
 		}
 		err := checkOutcome(&o.Outcome, now)
-		if refusal := refused[&o.Outcome]; refusal != nil && (refusal != ErrAway || o.IdempotencyKey == "") {
+		refusal := refused[&o.Outcome]
+		if refusal == ErrAway && o.IdempotencyKey != "" && s.mayTeach(&w.Principal, o.ModelID) {
+			refusal = nil // the log knows whether it is a repetition
+		}
+		if refusal != nil {
 			err = refusal
 		} else if err == nil && !o.Joined && !s.mayTeach(&w.Principal, o.ModelID) { // join has checked the others
 			err = core.ErrScope

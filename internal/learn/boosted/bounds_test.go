@@ -2,7 +2,6 @@ package boosted
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -24,15 +23,5 @@ func TestTooManyCategoriesAreRefusedBeforeTheyTakeMemory(t *testing.T) {
 	block := map[string]string{"num_cat": "1", "cat_boundaries": "0 200000", "cat_threshold": strings.Repeat(" 4294967295", 200_000)[1:]}
 	if _, err := readSets(block); err == nil || !strings.Contains(err.Error(), "categories in its splits") {
 		t.Errorf("got %v, want too many categories", err)
-	}
-}
-
-func TestTooManyKeysAreRefusedBeforeTheyTakeMemory(t *testing.T) {
-	text := "tree\n"
-	for i := range 1001 {
-		text += strconv.Itoa(i) + "\n"
-	}
-	if _, err := parseText(text); err == nil || !strings.Contains(err.Error(), "more than 1000 keys") {
-		t.Errorf("got %v, want too many keys", err)
 	}
 }

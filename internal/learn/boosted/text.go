@@ -72,16 +72,13 @@ func (l *lines) next() bool {
 }
 
 // block reads key=value lines up to the next tree, or to the end of the trees.
-func (l *lines) block() (map[string]string, error) {
-	const maxKeys = 1000 // LightGBM writes about 20
+func (l *lines) block() map[string]string {
 	keys := make(map[string]string, 20)
 	for l.next() && !strings.HasPrefix(l.line, "Tree=") && l.line != "end of trees" {
 		key, value, _ := strings.Cut(l.line, "=")
-		if keys[key] = value; len(keys) > maxKeys {
-			return nil, problemf("", "has more than %d keys", maxKeys)
-		}
+		keys[key] = value
 	}
-	return keys, nil
+	return keys
 }
 
 func (l *lines) at(err error) error { return fmt.Errorf("line %d: %w", l.number, err) }
@@ -97,10 +94,7 @@ func (m *model) readHeader(r *lines) (trees int, err error) {
 	if !r.next() || r.line != "tree" {
 		return 0, problemf("", `must be the line "tree", with which LightGBM's model text starts, got %s`, quote(r.line))
 	}
-	keys, err := r.block()
-	if err != nil {
-		return 0, err
-	}
+	keys := r.block()
 	switch v := keys["version"]; v {
 	case "v2", "v3", "v4":
 	default:

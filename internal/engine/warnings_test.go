@@ -16,7 +16,7 @@ func TestATrainingWarnsOfSilenceThatIsNotRecorded(t *testing.T) {
 	t.Parallel()
 	n := fresh(t, quick)
 	s := shop{node: n, decider: n.model("decider", decision.Scorecard, "family", `"f"`).ID}
-	deaf := s.model("deaf", decision.LogisticRegression, "family", `"f"`).ID
+	deaf := s.model("deaf", decision.LogisticRegression, "config", `{"epochs":3000}`, "family", `"f"`).ID
 	s.record(mixed(300)...)
 	if got := s.train(deaf).Metrics.Warnings; len(got) != 0 {
 		t.Errorf("outcomes without decisions: got the warnings %q", got)

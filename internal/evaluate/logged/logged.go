@@ -113,7 +113,7 @@ type Log struct {
 	Unmatched  int              `json:"unmatched"` // outcomes of decisions that are not there
 	Rewarded   int              `json:"rewarded"`  // decisions with a reward other than 0
 	Unanswered int              `json:"unanswered"`
-	OtherOffer int              `json:"otherOffer"` // of the unanswered: another candidate has an outcome
+	OtherOffer int              `json:"otherOffer"` // they count 0, and only another candidate has an outcome, or a reward
 	NoChoice   int              `json:"noChoice"`   // left out: nothing was chosen
 	Overridden int              `json:"overridden"` // left out: the client chose otherwise
 	Immature   int              `json:"immature"`   // left out: too young
@@ -394,7 +394,7 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 		d.Paid = d.Paid || reward.Conversion
 	}
 	chosen, counted, other := d.Candidates[d.Choice].OfferID, 0, 0
-	gain, cost, reportsShown := 0.0, 0.0, o.Answered
+	gain, cost, otherGain, reportsShown := 0.0, 0.0, 0.0, o.Answered
 	for i := range l.outcomes[d.ID] {
 		x := &l.outcomes[d.ID][i]
 		if x.family != d.Family || o.Window > 0 && x.at > decision.Time(d.At)+decision.Time(o.Window.Milliseconds()) {
@@ -408,6 +408,7 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 			gain, cost = max(gain, worth), max(cost, -worth)
 		case slices.ContainsFunc(d.Candidates, func(c evaluate.Candidate) bool { return c.OfferID == x.offer }):
 			other++
+			otherGain = max(otherGain, o.Rewards.of(x))
 			reportsShown = reportsShown || x.kind == "impression"
 		}
 	}
@@ -426,6 +427,9 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 	default:
 		l.log.Outcomes += counted
 		d.Reward = gain - cost
+		if d.Reward == 0 && otherGain > 0 {
+			l.log.OtherOffer++
+		}
 	}
 	if d.Reward != 0 {
 		l.log.Rewarded++

@@ -92,7 +92,7 @@ func TestOutcomesAreJoined(t *testing.T) {
 	}
 	want := Log{
 		Read: log.Read, Decisions: 7, From: at + 60_000, To: at + 9*60_000, Models: log.Models,
-		Outcomes: 5, Unmatched: 1, Types: map[string]int{"click": 1, "convert": 1, "dismiss": 1, "impression": 2}, Rewarded: 2, Unanswered: 3, NoChoice: 1, Overridden: 1, Repeated: 1,
+		Outcomes: 5, Unmatched: 1, Types: map[string]int{"click": 1, "convert": 1, "dismiss": 1, "impression": 2}, Rewarded: 2, Unanswered: 3, OtherOffer: 1, NoChoice: 1, Overridden: 1, Repeated: 1,
 	}
 	if fmt.Sprint(*log) != fmt.Sprint(want) {
 		t.Errorf("log %+v, want %+v", *log, want)
@@ -219,6 +219,11 @@ func TestFamiliesThatShareAnIDStayApart(t *testing.T) {
 }
 
 func TestFirstOfferOfAPageFailsWhenAnotherIsAccepted(t *testing.T) {
+	shown := write(t, choose("1", 1), respond(1, "1", "a", "impression", decision.Neutral, 2), respond(2, "1", "b", "impression", decision.Neutral, 2), respond(3, "1", "b", "accept", decision.Positive, 3),
+		choose("2", 1), respond(4, "2", "a", "impression", decision.Neutral, 2), respond(5, "2", "b", "impression", decision.Neutral, 2))
+	if _, log := load(t, shown, Options{}); log.Decisions != 2 || log.Rewarded != 0 || log.OtherOffer != 1 {
+		t.Errorf("with impressions: got %+v, want one page of two with another offer's success", log)
+	}
 	path := write(t, choose("1", 1), respond(1, "1", "a", "accept", decision.Positive, 2), choose("2", 1), respond(2, "2", "b", "accept", decision.Positive, 2))
 	if _, log := load(t, path, Options{}); log.Decisions != 2 || log.Rewarded != 1 || log.OtherOffer != 1 {
 		t.Errorf("got %+v, want one success of two", log)

@@ -95,7 +95,7 @@ func warnings(m *registry.Offline, l *logged.Log) (all []string) {
 		warn("%d of %d decisions were logged without features: %s scores them as if they had none", l.Bare, l.Decisions, m.Model.Key)
 	}
 	if l.OtherOffer > 0 {
-		warn("%d decisions have outcomes of other offers only and count 0, as on a page with several offers; if the client showed those instead of the first, see --answered", l.OtherOffer)
+		warn("%d decisions have outcomes or rewards of other offers only and count 0: of a page with several offers, these figures are of the first place, not of the page; if the client showed those instead of the first, see --answered", l.OtherOffer)
 	}
 	if l.Degraded > 0 {
 		warn("%d decisions were degraded: the model's endpoint gave no score, or one outside 0 to 1", l.Degraded)

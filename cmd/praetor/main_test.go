@@ -565,6 +565,23 @@ func TestMainIsSmall(t *testing.T) {
 	}
 }
 
+func TestAnImportThatAddsToAnEarlierRunWarns(t *testing.T) {
+	clearEnvironment(t)
+	for answer, want := range map[string]bool{`{"succeeded":1}`: false, `{"duplicates":1}`: false, `{"succeeded":1,"duplicates":1}`: true} {
+		f := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodGet {
+				fmt.Fprint(w, `{"repeatable":true}`)
+				return
+			}
+			fmt.Fprint(w, answer)
+		}))
+		defer f.Close()
+		if _, _, errs := command(t, "outcomes import --import-id july testdata/july.ndjson --key prk_test --url "+f.URL); strings.Contains(errs, "there twice") != want {
+			t.Errorf("%s: got %q, want a warning: %v", answer, errs, want)
+		}
+	}
+}
+
 // A file is imported under its name, and what is wrong with it is said by line.
 func TestImportOutcomes(t *testing.T) {
 	clearEnvironment(t)

@@ -56,8 +56,12 @@ func (c *outcomesImport) Run(ctx context.Context, env *environment) error {
 	if err := c.print(env, &sum); err != nil {
 		return err
 	}
+	if sum.Recorded > 0 && sum.Duplicates > 0 {
+		fmt.Fprintf(env.err, "warning: lines without an idempotencyKey are known by their number. If you deleted or inserted lines since the first run, "+
+			"some of these %d outcomes are there twice: undo the import, and send the file again\n", sum.Recorded)
+	}
 	if sum.Failed > 0 {
-		return fmt.Errorf("%d outcomes were refused", sum.Failed)
+		return fmt.Errorf("%d outcomes were refused; before a second run, correct or empty their lines, and do not delete them", sum.Failed)
 	}
 	return nil
 }

@@ -152,7 +152,6 @@ func (l *Links) Ask(ctx context.Context, id, address string, op byte, payload []
 	} else if err != nil {
 		return nil, logentry.Retry(err, "node %s at %s cannot be reached", id, address)
 	}
-	defer conn.forget(call)
 	look := time.NewTicker(quietTimeout)
 	defer look.Stop()
 	for {
@@ -164,9 +163,11 @@ func (l *Links) Ask(ctx context.Context, id, address string, op byte, payload []
 			return a.payload, a.err
 		case <-look.C:
 			if op == OpAsk && conn.quiet() {
+				conn.forget(call)
 				return nil, logentry.Unavailable("", nil, "node %s at %s has sent nothing for %v", id, address, quietTimeout)
 			}
 		case <-ctx.Done():
+			conn.forget(call)
 			err := ctx.Err()
 			if !conn.quiet() {
 				err = fmt.Errorf("%w: %w", ErrLate, err)

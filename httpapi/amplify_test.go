@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/scoring"
+	"github.com/praetor-engine/praetor/internal/testenv"
 )
 
 // numbered returns n items with commas between; format gets the numbers from 1 on.
@@ -349,6 +350,9 @@ func TestCostlyBatchesGoOnInTurns(t *testing.T) {
 
 // Each word of a model is made long in turn. Its refusal must not repeat the word.
 func TestRefusalsOfImportsAreShort(t *testing.T) {
+	if testenv.Race {
+		t.Skip("it sends one request at a time, and takes a minute under the race detector")
+	}
 	const models, mostBytes = "/api/v1/algorithm-models", 32 << 10
 	long := strings.Repeat("x", 2*mostBytes)
 	a, tries := startAPI(t), 0

@@ -58,7 +58,9 @@ func (l *limitListener) Accept() (net.Conn, error) {
 		ip := hostOf(c.RemoteAddr())
 		switch l.admit(ip) {
 		case "":
-			return &limitConn{Conn: c, listener: l, ip: ip}, nil
+			admitted := &limitConn{Conn: c, listener: l, ip: ip}
+			admitted.peer.watch(c)
+			return admitted, nil
 		case rejectConns:
 			l.refuse(c, rejectConns, decision.KindUnavailable, fmt.Sprintf("%d connections are open, the most this node takes", l.most))
 		default:
@@ -134,6 +136,7 @@ type limitConn struct {
 	ip       netip.Addr
 	once     sync.Once
 	unread   atomic.Bool // a body was given up on: see linger
+	peer     peer
 
 	read, write deadline
 }
@@ -175,12 +178,18 @@ func giveUpBody(ctx *fasthttp.RequestCtx) {
 
 // lingerOnClose notes that the client may still be sending: see linger.
 func lingerOnClose(c net.Conn) {
+	if l := limited(c); l != nil {
+		l.unread.Store(true)
+	}
+}
+
+// limited returns the connection as the listener made it; nil if it is another's.
+func limited(c net.Conn) *limitConn {
 	if t, ok := c.(*tls.Conn); ok {
 		c = t.NetConn()
 	}
-	if l, ok := c.(*limitConn); ok {
-		l.unread.Store(true)
-	}
+	l, _ := c.(*limitConn)
+	return l
 }
 
 // deadline is a deadline that was asked for and the one that the connection has.

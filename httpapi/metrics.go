@@ -43,6 +43,7 @@ const (
 	rejectAnswer = "answer_memory"
 	rejectBusy   = "reads_busy"
 	rejectStates = "states_busy"
+	rejectGaveUp = "client_gone"
 )
 
 // durationBuckets span a score on a warm node (tens of microseconds) to a

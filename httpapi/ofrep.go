@@ -34,8 +34,8 @@ const (
 
 func (s *Server) ofrepRoutes() []*route {
 	return []*route{
-		{method: post, path: prefixOFREP, access: scorer, open: true, scoped: true, ofrep: true, class: ClassServe, maxBody: maxServeBody, handle: s.evaluateFlags},
-		{method: post, path: prefixOFREP + "/{key}", access: scorer, open: true, scoped: true, ofrep: true, class: ClassServe, handle: s.evaluateFlag},
+		{method: post, path: prefixOFREP, access: scorer, open: true, scoped: true, ofrep: true, class: ClassServe, maxBody: maxServeBody, decides: true, handle: s.evaluateFlags},
+		{method: post, path: prefixOFREP + "/{key}", access: scorer, open: true, scoped: true, ofrep: true, class: ClassServe, decides: true, handle: s.evaluateFlag},
 	}
 }
 

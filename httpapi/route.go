@@ -18,6 +18,7 @@ type route struct {
 	class        Class         // for rate limits; empty: never limited
 	write        bool          // changes state: Idempotency-Key in, X-Applied-Index out
 	ranks        bool          // an Idempotency-Key gives the decision its id
+	decides      bool          // its answer counts as shown to a customer, so the client must still wait for it
 	secret       bool          // answers with a secret: only the API key that sent an Idempotency-Key may repeat it
 	tenantless   bool          // the operator needs no X-Tenant-Id
 	open         bool          // needs no key for an optimization that says so

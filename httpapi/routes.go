@@ -62,9 +62,9 @@ func (s *Server) apiRoutes() []*route {
 		{method: get, path: experiment + "/results", access: viewer, class: ClassRead, handle: s.experimentResults},
 
 		{method: post, path: model + "/score", access: scorer, class: ClassScore, handle: s.scoreModel},
-		{method: post, path: model + "/score-offer-set", access: scorer, class: ClassScore, ranks: true, handle: s.rankByModel},
+		{method: post, path: model + "/score-offer-set", access: scorer, class: ClassScore, ranks: true, decides: true, handle: s.rankByModel},
 		{method: post, path: family + "/score", access: scorer, class: ClassScore, handle: s.scoreFamily},
-		{method: post, path: family + "/score-offer-set", access: scorer, class: ClassScore, ranks: true, handle: s.rankByFamily},
+		{method: post, path: family + "/score-offer-set", access: scorer, class: ClassScore, ranks: true, decides: true, handle: s.rankByFamily},
 		{method: post, path: model + "/score-batch", access: scorer, class: ClassScore, ndjson: true, maxBody: max(maxBatchBody, s.cfg.MaxBody), handle: s.scoreBatch},
 
 		{method: post, path: models + "/train", access: editor, class: ClassTrain, write: true, handle: s.bulkTrain},

@@ -117,6 +117,9 @@ func (rq *request) handle() error {
 	if err := rq.checkScope(); err != nil { // the model may be in another family now
 		return err
 	}
+	if err := rq.checkClient(); err != nil {
+		return err
+	}
 	return rq.route.handle(rq)
 }
 

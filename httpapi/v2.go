@@ -140,9 +140,9 @@ func (s *Server) optimizationRoutes() []*route {
 		{method: post, path: one + "/models", access: editor, class: ClassWrite, write: true, handle: s.createOptimizationModel},
 		{method: remove, path: one + "/visitors", access: admin, class: ClassWrite, write: true, handle: s.forgetVisitors},
 		{method: get, path: one + "/results", access: viewer, class: ClassRead, strong: true, handle: s.optimizationResults},
-		{method: post, path: one + "/serve", access: scorer, open: true, class: ClassServe, maxBody: maxServeBody, handle: s.serveVariant},
+		{method: post, path: one + "/serve", access: scorer, open: true, class: ClassServe, maxBody: maxServeBody, decides: true, handle: s.serveVariant},
 		{method: post, path: one + "/reward", access: recorder, open: true, class: ClassServe, maxBody: maxServeBody, handle: s.pageReward},
-		{method: post, path: all + "/best-variant", access: scorer, open: true, scoped: true, class: ClassServe, maxBody: maxServeBody, handle: s.bestVariant},
+		{method: post, path: all + "/best-variant", access: scorer, open: true, scoped: true, class: ClassServe, maxBody: maxServeBody, decides: true, handle: s.bestVariant},
 
 		{method: post, path: prefixV2 + "/ingest/exposures", access: recorder, class: ClassRespond, write: true, scoped: true, maxBody: maxIngestBody, handle: s.ingestExposures},
 		{method: post, path: prefixV2 + "/ingest/rewards", access: recorder, class: ClassRespond, write: true, scoped: true, maxBody: maxIngestBody, handle: s.ingestRewards},

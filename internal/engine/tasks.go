@@ -105,7 +105,7 @@ func (e *Engine) periodicTasks() []*task {
 		{name: "replicate_assignments", interval: 500 * time.Millisecond, begin: at(e.Experiments.Reporter.Report)},
 		{name: "replicate_scores", interval: e.config.MonitorInterval, begin: at(e.Monitoring.Scores.Replicate)},
 		{name: "replicate_offer_names", interval: time.Second, begin: at(e.Monitoring.OfferNames.Replicate)},
-		{name: "count_silence", interval: outcomes.CountInterval, begin: steady(e.Outcomes.CountSilence)},
+		{name: "count_silence", interval: outcomes.CountInterval, begin: steady(outcomes.NotAfterAPause(e.Outcomes.CountSilence))},
 		{name: "silence", interval: time.Second, begin: steady(e.Outcomes.RecordSilence)},
 		{name: "outages", interval: outcomes.OutageInterval, begin: always(func(context.Context, time.Time) { outages.Look(e.DecisionTime(), e.TakesWrites() == nil) })},
 		{name: "disk", interval: time.Second, begin: always(func(context.Context, time.Time) {

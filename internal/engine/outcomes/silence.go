@@ -236,3 +236,18 @@ func (s *Outcomes) CountSilence(ctx context.Context, now decision.Time) {
 
 // CountInterval is how often CountSilence is called.
 const CountInterval = 100 * time.Millisecond
+
+// NotAfterAPause holds count back for a while after the node stood still. Its first writes then often end in
+// doubt, as its connections have timed out. A silence in doubt is not sent again, and may never count.
+func NotAfterAPause(count func(context.Context, decision.Time)) func(context.Context, decision.Time) {
+	const pause, rest = 1000, 2000 // milliseconds
+	var last, from decision.Time
+	return func(ctx context.Context, now decision.Time) {
+		if last != 0 && now-last > pause {
+			from = now + rest
+		}
+		if last = now; now >= from {
+			count(ctx, now)
+		}
+	}
+}

@@ -76,6 +76,9 @@ type OfferReport struct {
 	Total    OfferFigures `json:"total"`
 	Previous OfferFigures `json:"previous"`
 	Days     []OfferDay   `json:"days"` // newest first
+	// DecisionsLostAt is the last time in the period at which a node lost its pending decisions; 0: none did.
+	// Their yeses from before then count without their silence, so rates can be too high.
+	DecisionsLostAt Time `json:"decisionsLostAt,omitempty"`
 	// Channels are the 20 largest of each period, with details=true.
 	Channels         []OfferChannel `json:"channels,omitempty"`
 	PreviousChannels []OfferChannel `json:"previousChannels,omitempty"`

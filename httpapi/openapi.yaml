@@ -4659,6 +4659,7 @@ components:
         `tenant_share`, it sends outcomes faster than its share of the log takes them;
         `train_timeout`, a training ran for longer than the node permits, and was stopped;
         `body_memory` and `answer_memory`, the memory for large requests or for large answers is in use;
+        `client_gone`, the client closed its side of the connection while a ranking or a serve waited;
         `reads_busy`, a read waited 30 seconds for its turn;
         `states_busy`, a request that changes a model, or reads its state, did so.
       headers:
@@ -6880,6 +6881,10 @@ components:
           type: array
           description: every day of the period, newest first
           items: {$ref: "#/components/schemas/OfferDay"}
+        decisionsLostAt:
+          type: string
+          format: date-time
+          description: the last time in the period at which a node lost its pending decisions, where silence is a negative. Their yeses from before then count without their silence, so rates can be too high
         channels:
           type: array
           description: "with details=true: the outcomes of all offers in the 20 largest channels of the period, the largest first"

@@ -36,6 +36,9 @@ func (c *offersCommand) Run(ctx limited, env *environment, engine *client.Client
 		fmt.Fprintf(env.out, "warning: %d positives without a decisionId may count twice, %d negatives and %d positives are not counted, %d impressions seem repeated\n\n",
 			d.RepeatedPositives, d.UncountedNegatives, d.UncountedPositives, d.RepeatedImpressions)
 	}
+	if r.DecisionsLostAt != 0 {
+		fmt.Fprintf(env.out, "warning: a node lost its pending decisions at %s. Their positives count without their silence, so the rates of that day can be too high\n\n", r.DecisionsLostAt)
+	}
 	var rows [][]string
 	for _, o := range r.Data {
 		rows = append(rows, []string{
@@ -43,7 +46,11 @@ func (c *offersCommand) Run(ctx limited, env *environment, engine *client.Client
 			figure(o.Rate), figure(&o.CILower) + " to " + figure(&o.CIUpper), figure(o.Previous.Rate),
 		})
 	}
-	return printTable(env.out, []string{"OFFER", "NAME", "CATEGORY", "IMPRESSIONS", "RESPONSES", "CONTACTS", "POSITIVES", "RATE", "95 %", "BEFORE"}, rows)
+	err = printTable(env.out, []string{"OFFER", "NAME", "CATEGORY", "IMPRESSIONS", "RESPONSES", "CONTACTS", "POSITIVES", "RATE", "95 %", "BEFORE"}, rows)
+	if r.Pagination.HasMore {
+		fmt.Fprintf(env.out, "\n%d of %d offers; --limit shows more\n", len(r.Data), r.Pagination.Total)
+	}
+	return err
 }
 
 // contacts returns what the rate is of, also from an older node, which does not send it.

@@ -118,7 +118,7 @@ var may = map[string][]string{
 	},
 	"internal/engine/monitoring": {
 		"internal/command", "internal/decision", "internal/engine/core", "internal/engine/registry", "internal/engine/training", "internal/evidence", "internal/learn", "internal/machine", "internal/monitor",
-		"internal/offers", "internal/scoring",
+		"internal/offers", "internal/part/loss", "internal/scoring",
 	},
 	"internal/engine/notifications": {
 		"internal/audit", "internal/catalogue", "internal/command", "internal/decision", "internal/endpoint", "internal/engine/core", "internal/event", "internal/learn/external", "internal/logsetting", "internal/machine",

@@ -106,3 +106,27 @@ func TestOffersAfterACrash(t *testing.T) {
 		})
 	}
 }
+
+// The yeses came before the crash, and their silence is lost.
+func TestOffersSayWhenDecisionsWereLost(t *testing.T) {
+	t.Parallel()
+	for kind, want := range map[decision.ModelType]bool{decision.ContextualBandit: true, decision.ThompsonBandit: false} {
+		n := fresh(t, quick)
+		m := n.model("m", kind)
+		n.record(n.acceptance(m, 0, now()))
+		lostAt := func(at decision.Time) decision.Time {
+			return must(n.Monitoring.Offers(n.tenant, offers.Query{Days: 7}, core.Page{Limit: 1}, at)).DecisionsLostAt
+		}
+		if at := lostAt(now()); at != 0 {
+			t.Errorf("%s: got a loss at %v before the crash", kind, at)
+		}
+		n = n.killed(t)
+		n.Outcomes.RecordSilence(n.ctx, now())
+		if at := lostAt(now()); at != 0 != want {
+			t.Errorf("%s: got a loss at %v, want one: %v", kind, at, want)
+		}
+		if at := lostAt(now() + 9*day); at != 0 {
+			t.Errorf("%s: got a loss at %v, which is before the period", kind, at)
+		}
+	}
+}

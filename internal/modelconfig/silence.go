@@ -37,6 +37,18 @@ func (f *SilentFamilies) Any() bool {
 	return len(f.models) > 0
 }
 
+// AnyOf reports whether a tenant has such a family.
+func (f *SilentFamilies) AnyOf(tenantID string) bool {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	for key := range f.models {
+		if key.tenantID == tenantID {
+			return true
+		}
+	}
+	return false
+}
+
 // Count adds models with a spec, or removes them; nil has no family.
 func (f *SilentFamilies) Count(tenantID string, spec *learn.Spec, models int) {
 	if spec == nil || !spec.Reward.Silence {

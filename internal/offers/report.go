@@ -78,6 +78,8 @@ type Report struct {
 	Previous Figures       `json:"previous"`
 	Days     []Day         `json:"days"` // all of the period, newest first
 	Offers   []*Offer      `json:"-"`    // those with an outcome in one of the periods
+	// DecisionsLostAt is the last time in the period at which a node lost its pending decisions; 0: none did.
+	DecisionsLostAt decision.Time `json:"decisionsLostAt,omitempty"`
 	// Detail sets these.
 	Channels         []api.OfferChannel `json:"channels,omitempty"`
 	PreviousChannels []api.OfferChannel `json:"previousChannels,omitempty"`

@@ -13,6 +13,7 @@ import (
 	"github.com/praetor-engine/praetor/internal/engine/core"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/offers"
+	"github.com/praetor-engine/praetor/internal/part/loss"
 	"github.com/praetor-engine/praetor/internal/scoring"
 )
 
@@ -42,6 +43,7 @@ func (s *Monitoring) Offers(tenant string, q offers.Query, page core.Page, now d
 	store := s.Machine.Offers // a restored snapshot brings another
 	s.Machine.RUnlock()
 	r := Offers{Report: store.Report(tenant, q, now)}
+	r.DecisionsLostAt = s.lastLoss(tenant, r.From, now)
 	all := r.Report.Offers
 	rest := all[min(shown, uint64(len(all))):]
 	r.List = core.List[*offers.Offer]{Items: rest[:min(page.Limit, len(rest))], Total: int64(len(all)), HasMore: len(rest) > page.Limit}
@@ -52,6 +54,20 @@ func (s *Monitoring) Offers(tenant string, q offers.Query, page core.Page, now d
 		r.Cursor = core.FormatCursor(shown + uint64(page.Limit))
 	}
 	return r, nil
+}
+
+// lastLoss returns when a node last lost decisions whose silence would have counted, from a day on.
+func (s *Monitoring) lastLoss(tenant string, from decision.Date, now decision.Time) (at decision.Time) {
+	d := &s.Machine.Directory
+	for _, l := range loss.AsOf(machine.Part[*loss.List](d).Of(tenant), now) {
+		if l.Outage == 0 && decision.DateOf(l.Through+loss.Lag) >= from {
+			at = max(at, l.Through)
+		}
+	}
+	if at == 0 || !d.SilentFamilies().AnyOf(tenant) {
+		return 0
+	}
+	return at
 }
 
 // OfferNames finds out what offers are called: it looks at some rankings, and replicates

@@ -11,6 +11,7 @@ import (
 
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/learn"
+	"github.com/praetor-engine/praetor/internal/testenv"
 )
 
 // byHand is a dump as the API's documentation writes one, with no more than is
@@ -238,6 +239,25 @@ func TestStateProblemsHavePaths(t *testing.T) {
 				t.Errorf("New() = %v, want %v", got, want)
 			}
 		})
+	}
+}
+
+func TestUnknownKeysOfATextCostNoMemory(t *testing.T) {
+	plain := modelText("a", "split_feature=0", "threshold=1", "decision_type=0")
+	var junk strings.Builder
+	for i := range 10_000 {
+		fmt.Fprintf(&junk, "k%d=\n", i)
+	}
+	allocs := func(text string) float64 {
+		return testenv.Allocs(3, func() {
+			if _, err := parseText(text); err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+	hostile := strings.NewReplacer("version=", junk.String()+"version=", "num_leaves=", junk.String()+"num_leaves=").Replace(plain)
+	if got, want := allocs(hostile), allocs(plain); got > want {
+		t.Errorf("got %v allocations, want %v", got, want)
 	}
 }
 

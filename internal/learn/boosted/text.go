@@ -3,6 +3,7 @@ package boosted
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -71,12 +72,21 @@ func (l *lines) next() bool {
 	return false
 }
 
-// block reads key=value lines up to the next tree, or to the end of the trees.
-func (l *lines) block() map[string]string {
-	keys := make(map[string]string, 20)
+// The keys that are read. A hostile text has millions of others.
+var (
+	headerKeys = []string{"version", "feature_names", "num_class", "num_tree_per_iteration", "max_feature_idx", "average_output", "objective", "feature_infos", "tree_sizes"}
+	treeKeys   = []string{
+		"num_leaves", "is_linear", "leaf_value", "leaf_count", "split_feature", "decision_type", "left_child", "right_child", "threshold", "num_cat", "cat_boundaries", "cat_threshold",
+	}
+)
+
+// block reads the key=value lines of the wanted keys up to the next tree, or to the end of the trees.
+func (l *lines) block(wanted []string) map[string]string {
+	keys := make(map[string]string, len(wanted))
 	for l.next() && !strings.HasPrefix(l.line, "Tree=") && l.line != "end of trees" {
-		key, value, _ := strings.Cut(l.line, "=")
-		keys[key] = value
+		if key, value, _ := strings.Cut(l.line, "="); slices.Contains(wanted, key) {
+			keys[key] = value
+		}
 	}
 	return keys
 }
@@ -94,7 +104,7 @@ func (m *model) readHeader(r *lines) (trees int, err error) {
 	if !r.next() || r.line != "tree" {
 		return 0, problemf("", `must be the line "tree", with which LightGBM's model text starts, got %s`, quote(r.line))
 	}
-	keys := r.block()
+	keys := r.block(headerKeys)
 	switch v := keys["version"]; v {
 	case "v2", "v3", "v4":
 	default:

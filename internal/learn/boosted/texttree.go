@@ -11,7 +11,7 @@ import (
 // readTree reads a tree's block; it ends on the line that is not part of it.
 func readTree(r *lines, features int) (tree, error) {
 	var t tree
-	block := r.block()
+	block := r.block(treeKeys)
 	n, err := strconv.Atoi(block["num_leaves"])
 	if err != nil || n < 1 || n > maxLeaves || n > len(block["leaf_value"]) { // a value takes a byte at least
 		return t, problemf("num_leaves", "must be the number of leaf_value, got %s", quote(block["num_leaves"]))

@@ -634,7 +634,7 @@ def from_sklearn(session: Session, /, pipeline: Any, sample: pd.DataFrame, key: 
     The pipeline and the engine score the `sample`, and the model stays only if
     both say the same. NotPortable says what cannot be carried.
 
-    Like the pipeline, a later training crosses no inputs, unless `config` has `crosses`.
+    Like the pipeline, a later training crosses no inputs, unless `config` has `crosses`. With several offers it warns of that.
     """
     state = portable.logistic_state(pipeline, sample)
     portable.name_the_success(pipeline)

@@ -142,6 +142,13 @@ func (e *encoder) cross(crosses *encode.Crosses, plainSets bool) {
 	}
 }
 
+// couldCrossOffers reports whether the default of config.crosses would cross some columns.
+func (e *encoder) couldCrossOffers() bool {
+	trial := encoder{columns: e.columns, offer: -1}
+	trial.cross(&encode.Crosses{Offer: true}, true)
+	return trial.hasCrosses()
+}
+
 func (e *encoder) hasCrosses() bool { return len(e.pairs) > 0 || e.offer >= 0 }
 
 // layout hands out places for rows in random order, those of the fitting part

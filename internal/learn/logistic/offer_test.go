@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/internal/decision"
@@ -28,6 +29,22 @@ func TestCrossesLearnWhichOfferForWhom(t *testing.T) {
 		t.Logf("tastes %g: with crosses %.3f of the way to the best choice, without %.3f", c.share, crossed, plain)
 		if crossed < c.crossed || plain > c.plain {
 			t.Errorf("tastes %g: gain %.3f, without crosses %.3f; want at least %g and at most %g", c.share, crossed, plain, c.crossed, c.plain)
+		}
+	}
+}
+
+func TestATrainingWarnsIfOffersAreNotCrossed(t *testing.T) {
+	for _, c := range []struct {
+		config string
+		offers int
+		warns  bool
+	}{{`{"crosses":[]}`, 2, true}, {`{"crosses":[]}`, 1, false}, {`{}`, 2, false}} {
+		trained, err := Train(t.Context(), learn.Spec{Config: []byte(c.config)}, list(learntest.NewTastes(1, 1).Examples(300, c.offers)), learn.TrainOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(trained.Metrics.Warnings, "; "); strings.Contains(got, "crosses nothing") != c.warns {
+			t.Errorf("%s with %d offers: got %q, want a warning: %v", c.config, c.offers, got, c.warns)
 		}
 	}
 }

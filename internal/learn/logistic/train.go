@@ -111,6 +111,9 @@ func (t *training) read(ctx context.Context, spec *learn.Spec, src learn.Source)
 		}
 	}
 	t.findOwnBins(p)
+	if !t.d.hasCrosses() && t.d.couldCrossOffers() {
+		t.warnings = append(t.warnings, `config.crosses crosses nothing, so the model cannot learn which offer suits which customer; set it to "offer", unless you need a PMML export`)
+	}
 	// Half a row more of each class keeps the log-odds finite in a part without
 	// positives (Anscombe, On estimating binomial response relations, 1956).
 	t.base = math.Log((float64(p.positives) + 0.5) / (float64(p.rows-p.positives) + 0.5))

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -128,6 +129,9 @@ func (p *pieces) Err() error {
 	return err
 }
 
+// jsonTypes has what the fields of an outcome are in a file.
+var jsonTypes = map[reflect.Kind]string{reflect.String: "a text in quotes", reflect.Float64: "a number", reflect.Map: "an object"}
+
 // decode reads the outcome of a piece.
 func decode(piece []byte) (o api.Outcome, err error) {
 	switch {
@@ -146,6 +150,10 @@ func decode(piece []byte) (o api.Outcome, err error) {
 		err = errors.New("has an interactionId, as the lines of outcomes export do; an export cannot be imported: move the tenant or restore a backup")
 	} else if err != nil && (errors.As(err, new(*time.ParseError)) || strings.HasPrefix(err.Error(), "Time.UnmarshalJSON")) {
 		err = errors.New(`timestamp: must be a text with a zone, like "2026-07-01T09:30:00Z"`)
+	} else if wrong := new(json.UnmarshalTypeError); errors.As(err, &wrong) {
+		err = fmt.Errorf("%s: must be %s, got a JSON %s", wrong.Field, jsonTypes[wrong.Type.Kind()], wrong.Value)
+	} else if name, unknown := strings.CutPrefix(fmt.Sprint(err), "json: unknown field "); unknown {
+		err = fmt.Errorf(`has the unknown field %s; what is known of the customer belongs in "attributes"`, name)
 	}
 	return o, err
 }

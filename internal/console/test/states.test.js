@@ -703,6 +703,35 @@ state("the winner of an ended test is offered to a family without a champion", a
   await says("", /From the test “Cards”: The champion is better/);
 });
 
+const promote = (api, id) => api("POST", `v1/models/${id}/registry`, { status: "champion", bypassRollbackGuard: true });
+
+state("a loser that was promoted needs somebody, until it is tested again", async ({ page, api, says }) => {
+  const { id, ids: [old, bad] } = await experiment(api, { Old: 20, Bad: 5, Good: 40 }, 700);
+  await promote(api, bad);
+  await says(`models/${bad}`, /Bad lost its last test\n/, /From the test “Cards”: Good is better/);
+  await says("models", /1 of 3 models needs attention/, /Bad\s.*Needs attention lost its last test/);
+  await says("today", /Needs attention\s+Cards\s+Bad is the champion, although it lost this test/);
+  await says(`tests/${id}`, /Bad is the champion, although it lost this test/, /Make Good the champion/);
+  await api("POST", "v1/experiments", { key: "again", name: "Again", status: "active", championModelId: bad, challengers: [{ modelId: old, trafficPct: 50 }] });
+  await page.reload();
+  await says("today", /Nothing\. No alert is due/);
+});
+
+state("a champion that has lost needs nobody when the winner is gone", async ({ page, api, says }) => {
+  const { id, ids: [old, good] } = await experiment(api, { Old: 20, Good: 40, Same: 20 }, 700);
+  await says(`models/${old}`, /Old is worse than a challenger in its test\n/);
+  await api("PUT", `v1/experiments/${id}`, { status: "completed" });
+  const json = await api("GET", "v1/experiments");
+  json.data[0].endedAt = new Date(Date.now() - 30 * 86400e3).toISOString();
+  await page.route("**/v1/experiments?*", (r) => r.fulfill({ json }));
+  await page.reload();
+  await says("today", /Old is still the champion, so nobody gets the winner/);
+  await api("DELETE", `v1/algorithm-models/${good}`);
+  await page.reload();
+  await says("today", /Nothing\. No alert is due/);
+  await says(`models/${old}`, /Old is fine/);
+});
+
 state("refusals have the words of the pages", async ({ page, api, says, click }) => {
   const { ids } = await experiment(api, { Old: 0, New: 0 }, 10);
   const second = await api("POST", "v1/experiments", { key: "second", name: "Second", championModelId: ids[0], challengers: [{ modelId: ids[1], trafficPct: 50 }] });

@@ -7,16 +7,17 @@ import { Calibration, Interval, Lines, niceMax, off, Scale } from "./chart";
 import { auc, day, modelType, num, pct, plural, signed } from "./format";
 import { Actions, Tested } from "./model-actions";
 import { Inputs } from "./inputs";
+import { useLastTest } from "./last-test";
 import { Act, ActionsHead, Answer, Dialog, Marked, Panel, Problem, Scroll, Waiting, When, type Mark } from "./parts";
 import { role, worst } from "./models";
 import { useOfferNames } from "./recall";
 import { ByDay } from "./today";
-import { against, isOpen, latest, resultsOf, takesPart } from "./verdict";
+import { isOpen } from "./verdict";
 
 export function Model({ id }: { id: string }) {
   const path = `v1/algorithm-models/${encodeURIComponent(id)}`;
   const model = useGet<any>(path), monitoring = useGet<any>(path + "/monitoring?days=28");
-  const m = model.data, { test, loss } = useTest(m);
+  const m = model.data, { test, loss } = useLastTest(m);
   if (!m) return model.error ? <Problem error={model.error} again={model.again} /> : <Waiting />;
   const bandit = monitoring.data?.bandit;
   const alerts = monitoring.data?.alerts ?? [];
@@ -57,13 +58,6 @@ export function Model({ id }: { id: string }) {
       <Versions model={m} path={path} />
     </div>
   );
-}
-
-/** A model's last test, and what that shows against it: undefined while it is not known. A champion has been chosen all the same. */
-function useTest(m: any): { test: any; loss?: string } {
-  const tests = useGet<any[]>("+v1/experiments").data, test = m && tests && latest(tests.filter((e) => takesPart(e, m.id)));
-  const results = useGet<any>(test ? resultsOf(test.id) : null).data;
-  return { test, loss: m?.registryStatus === "champion" || (tests && !test) ? "" : results && against(test, results, m.id) };
 }
 
 /** Alerts of one rule, such as those of inputs that have moved, are one. */

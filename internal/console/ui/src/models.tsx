@@ -2,8 +2,9 @@
 import { h } from "preact";
 import { useGet, useGets } from "./api";
 import { auc, field, modelType, num, pct, plural } from "./format";
+import { beatenChampion, endedTests } from "./last-test";
 import { Answer, Marked, Panel, Scroll, useRows, type Mark } from "./parts";
-import { actsAsChampion, against, isWorse, mostResults, resultsOf } from "./verdict";
+import { actsAsChampion, against, challenges, lostTo, mostResults, resultsOf } from "./verdict";
 
 export const role = (status: string) => (status === "champion" ? <span class="champion"><i aria-hidden="true">★</i> champion</span> : <span class="quiet">{status}</span>);
 
@@ -17,9 +18,13 @@ const rank = ["champion", "challenger", "draft", "archived"];
 
 export function Models() {
   const monitoring = useGet<any>("v1/monitoring?days=14"), tests = useGet<any[]>("+v1/experiments").data;
-  const active = (tests ?? []).filter((e) => e.status === "active").slice(0, mostResults), results = useGets(active.map((e) => resultsOf(e.id)));
-  const loss = (m: any): string | undefined => active.map((e, i) => results[i].data && against(e, results[i].data, m.modelId)).find(Boolean);
-  const severity = (m: any): Mark | "" => (m.fault || (stopped(m) && actsAsChampion(m, tests)) ? "critical" : m.severity !== "critical" && results.some((r) => r.data && isWorse(r.data, m.modelId)) ? "warning" : m.severity);
+  const registry = useGet<any[]>("+v1/families").data;
+  const checked = [...(tests ?? []).filter((e) => e.status === "active"), ...endedTests(registry, tests)].slice(0, mostResults), results = useGets(checked.map((e) => resultsOf(e.id)));
+  // An active test speaks of its challengers, an ended one of today's champion.
+  const read = checked.map((e, i) => ({ e, r: results[i].data, beaten: beatenChampion(e, results[i].data, registry)?.modelId })).filter(({ r }) => r);
+  const about = (m: any) => read.filter(({ e, beaten }) => (e.status === "active" ? challenges(e, m.modelId) : beaten === m.modelId));
+  const loss = (m: any): string | undefined => about(m).map(({ e, r }) => against(e, r, m.modelId)).find(Boolean);
+  const severity = (m: any): Mark | "" => (m.fault || (stopped(m) && actsAsChampion(m, tests)) ? "critical" : m.severity !== "critical" && about(m).some(({ r }) => lostTo(r, m.modelId).length) ? "warning" : m.severity);
   // By family, as the API orders them, and the champion first.
   const models: any[] = [...(monitoring.data?.data ?? [])].sort((a, b) => a.family.localeCompare(b.family) || rank.indexOf(a.registryStatus) - rank.indexOf(b.registryStatus));
   const troubled = models.filter(severity).length;

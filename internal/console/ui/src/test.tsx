@@ -4,11 +4,12 @@ import { useState } from "preact/hooks";
 import { call, refresh, useGet } from "./api";
 import { Interval, Lines, niceMax, Scale } from "./chart";
 import { amount, day, num, pct, plural, points } from "./format";
+import { beatenChampion, stillChampion } from "./last-test";
 import { Promote, Undo } from "./model-actions";
 import { stopped } from "./models";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
-import { conclusion, degraded, disagreement, ends, isOpen, openTest, resultsOf, takesPart, unused, useNames, variantName, withoutValues } from "./verdict";
+import { conclusion, degraded, disagreement, ends, isOpen, openTest, resultsOf, takesPart, useNames, variantName, withoutValues } from "./verdict";
 
 /** Ids of optimizations are UUIDs, those of experiments are not. */
 export const isOptimization = (id: string): boolean => /^[0-9a-f]{8}-[0-9a-f]{4}-/.test(id);
@@ -20,13 +21,14 @@ function Experiment({ id }: { id: string }) {
   const experiment = useGet<any>(path), results = useGet<any>(resultsOf(id));
   const e = experiment.data, r = results.data, names = useNames(); // a challenger may be of another family
   const family = useGet<any>(e?.family ? `v1/families/${encodeURIComponent(e.family)}` : null).data, unanswered = useUnanswered(e, family);
+  const families = useGet<any[]>("+v1/families").data;
   if (!e) return experiment.error ? <Problem error={experiment.error} again={experiment.again} /> : <Waiting />;
-  const verdict = r && conclusion(e, r, names);
+  const verdict = r && conclusion(e, r, names), beaten = beatenChampion(e, r, families);
   return (
     <div>
       <p class="back"><a href="#/tests">Tests</a></p>
-      <Answer sub={<span><strong>{e.name}</strong><br />{period(e)}. {verdict?.text}</span>} actions={<Decide experiment={e} verdict={verdict} unanswered={unanswered} />}>{verdict?.answer ?? e.name}</Answer>
-      {unused(e, verdict, family) && <p>{family.champion.name} is still the champion, so nobody gets the winner.</p>}
+      <Answer sub={<span><strong>{e.name}</strong><br />{period(e)}. {verdict?.text}</span>} actions={<Decide experiment={e} verdict={verdict} needed={unanswered || !!beaten} />}>{verdict?.answer ?? e.name}</Answer>
+      {beaten && <p>{stillChampion(e, beaten)}</p>}
       {verdict?.winner && verdict.winner.modelId !== e.championModelId && <OtherFamily modelId={verdict.winner.modelId} family={e.family} names={names} />}
       {unanswered && <p><em>{e.family}</em> has no champion: requests to the family get an error and no score.</p>}
       {isOpen(e) && <Stopped experiment={e} />}
@@ -129,7 +131,8 @@ function Days({ results, names }: Named) {
   return <section><h2>Accepted by day <small>{results.variants.some((v: any) => v.daysWarning || v.lastDays) ? "some days differ by more than chance explains" : "days differ by chance; judge by the whole"}</small></h2><Lines what="accepted by day and variant" labels={days.map((d) => day(d.date))} lines={lines} /></section>;
 }
 
-function Decide({ experiment: e, verdict, unanswered }: { experiment: any; verdict: any; unanswered: boolean }) {
+/** After its end, a test offers its winner only if the family needs it. */
+function Decide({ experiment: e, verdict, needed }: { experiment: any; verdict: any; needed: boolean }) {
   const [asked, setAsked] = useState("");
   const [error, setError] = useState<Error>();
   const family = useGet<any>(e.family ? `v1/families/${encodeURIComponent(e.family)}` : null);
@@ -144,7 +147,7 @@ function Decide({ experiment: e, verdict, unanswered }: { experiment: any; verdi
   const open = isOpen(e);
   return (
     <div class="actions">
-      {winner && (open || unanswered || unused(e, verdict, family.data)) && <Act needs="admin" kind="main" onClick={() => setAsked("promote")}>Make {winner.name} the champion</Act>}
+      {winner && (open || needed) && <Act needs="admin" kind="main" onClick={() => setAsked("promote")}>Make {winner.name} the champion</Act>}
       {e.status === "draft" && <Act needs="editor" kind="main" onClick={() => set("active")}>Start</Act>}
       {e.status === "active" && <Act needs="editor" onClick={() => setAsked("pause")}>Pause</Act>}
       {e.status === "paused" && <Act needs="editor" onClick={() => set("active")}>Go on</Act>}

@@ -8,8 +8,9 @@ import { amount, day, days, list, num, pct, plural, points, typed } from "./form
 import { AmountInput, Answer, Marked, Panel, Problem, Scroll, Waiting, type Mark } from "./parts";
 import { plainly } from "./refusals";
 import { age, alike, answersOnly, baseline, betterIn, change, channelFalls, channelsToAsk, combined, contacts, crowdedOut, deferred, differ, earlier, fall, falls as fallsOf, interval, leader, leastContacts, leastQuietDays, lifted, lostNoes, moved, outage, quietDays, quietFor, reached, share, shifted, silent as isSilent, slow, together, totalOf, withoutNew, type Channel, type Count, type Doubts } from "./stats";
+import { beatenChampion, endedTests, stillChampion } from "./last-test";
 import { stopped, worst } from "./models";
-import { actsAsChampion, challenges, conclusion, ends, finding, latest, mostResults, openTest, resultsOf, resultsOfOptimization, unused, type Conclusion } from "./verdict";
+import { actsAsChampion, challenges, conclusion, ends, finding, mostResults, openTest, resultsOf, resultsOfOptimization, type Conclusion } from "./verdict";
 
 interface Figures extends Count { impressions: number; rate: number | null; ciLower: number; ciUpper: number; doubts?: Doubts }
 interface Offer extends Figures { offerId: string; name: string; categoryId: string; previous: Figures; channels?: Channel[]; previousChannels?: Channel[]; days?: Count[] }
@@ -306,7 +307,7 @@ function Needs() {
   const jobs = useGet("v1/jobs?limit=100");
   const models = useGet("v1/monitoring?days=1"), optimizations = useGet("v2/optimizations?limit=100");
   const open = ["active", "paused"].flatMap((status) => (experiments.data ?? []).filter((e) => e.status === status));
-  const checked = [...open, ...(families.data ?? []).flatMap((f) => justEnded(f, experiments.data ?? []))].slice(0, mostResults);
+  const relevant = [...open, ...endedTests(families.data, experiments.data)], checked = relevant.slice(0, mostResults);
   const live: any[] = (optimizations.data?.optimizations ?? []).filter((o: any) => o.status === "live");
   const lifts = useGets(live.slice(0, mostResults).map((o) => resultsOfOptimization(o.id)));
   const results = useGets(checked.map((e) => resultsOf(e.id)));
@@ -320,7 +321,7 @@ function Needs() {
   const names = new Map<string, string>(members.map((m) => [m.modelId, members.some((o) => o.name === m.name && o.modelId !== m.modelId) ? `${m.name} (${m.family})` : m.name]));
   const later = (alerts.data ?? []).filter((a) => !due(a));
   needs.push(...grouped((alerts.data ?? []).filter(due)).map((found) => ofAlerts(found, names)));
-  needs.push(...checked.flatMap((e, i) => ofExperiment(e, results[i].data && conclusion(e, results[i].data, names), families.data?.find((f) => f.family === e.family), models.data?.data ?? [])));
+  needs.push(...checked.flatMap((e, i) => ofExperiment(e, results[i].data && conclusion(e, results[i].data, names), beatenChampion(e, results[i].data, families.data), models.data?.data ?? [])));
   needs.push(...live.flatMap((o, i) => ofOptimization(o, lifts[i]?.data)), ...(models.data?.data ?? []).flatMap((m: any) => ofModel(m, experiments.data ?? [])));
   needs.push(...(families.data ?? []).flatMap((f) => ofFamily(f, experiments.data ?? [])));
   needs.push(...failures(jobs.data?.data ?? []).map((j) => ofFailure(j, names, optimizations.data?.optimizations ?? [])));
@@ -337,7 +338,7 @@ function Needs() {
           {needs.length > 20 && <li><span />and {needs.length - 20} more</li>}
         </ul>
       )}
-      {(Math.max(open.length, live.length) > mostResults || optimizations.data?.total > 100) && <p class="quiet">Not all running tests were checked: see <a href="#/tests">Tests</a>.</p>}
+      {(Math.max(relevant.length, live.length) > mostResults || optimizations.data?.total > 100) && <p class="quiet">Not all tests were checked: see <a href="#/tests">Tests</a>.</p>}
       {later.length > 0 && <details><summary>{plural(later.length, "snoozed alert")}</summary><ul class="needs">{grouped(later).map((found) => ofAlerts(found, names)).map((n) => (
         <li><Marked as={n.mark} /><div><strong>{n.title}</strong><p>{n.text} {snoozed(n.alerts![0])}</p></div><span class="does"><Snooze alerts={n.alerts!} /></span></li>
       ))}</ul></details>}
@@ -386,17 +387,14 @@ function ofAlerts(alerts: any[], names: Map<string, string>): Need {
   return { ...need, title: first.family, text: `${each.length > 3 ? plural(each.length, "model") : list(each.map(name))}: ${text}.${same ? "" : ` The figures are of ${name(first)}.`}`, action: "See a model" };
 }
 
-/** The last test of a family, if it has ended within a week and its champion has stayed. */
-function justEnded(f: any, experiments: any[]): any[] {
-  const e = latest(experiments.filter((x) => x.family === f.family));
-  return e?.status === "completed" && days(e.endedAt) < 7 && f.champion?.modelId === e.championModelId ? [e] : [];
-}
-
 /** A paused test harms nobody and its days do not matter, but its winner waits. */
-function ofExperiment(e: any, v: Conclusion | undefined, family: any, models: any[]): Need[] {
+function ofExperiment(e: any, v: Conclusion | undefined, beaten: any, models: any[]): Need[] {
   const off = models.find((m) => m.modelId === v?.winner?.modelId && stopped(m));
   const need = { title: e.name, text: v ? `${v.answer}. ${off ? `But ${off.name} is ${stopped(off)} and gives no scores. ` : ""}${v.text}` : "Its planned days are over.", link: `#/tests/${e.id}`, action: "Decide" };
-  if (e.status === "completed") return unused(e, v, family) ? [{ ...need, mark: "decide", text: `It has ended and ${family.champion.name} is still the champion, so nobody gets the winner. ${need.text}` }] : [];
+  if (e.status === "completed") {
+    const stayed = beaten?.modelId === e.championModelId;
+    return beaten ? [{ ...need, mark: stayed ? "decide" : "warning", text: `${stayed ? "It has ended and " : ""}${stillChampion(e, beaten)} ${need.text}` }] : [];
+  }
   if (e.status === "paused") return v?.decided ? [{ ...need, mark: "decide", text: `It is paused, so everybody gets the champion. ${need.text}` }] : [];
   return v?.decided || v?.broken || v?.harmful || Date.now() >= ends(e) ? [{ ...need, mark: v?.harmful ? "warning" : "decide" }] : [];
 }

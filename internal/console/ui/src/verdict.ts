@@ -24,10 +24,6 @@ export const isOpen = (e: any): boolean => e.status === "active" || e.status ===
 /** Of the tests that have started, the last one. */
 export const latest = (tests: any[]): any => tests.filter((e) => e.startedAt).sort((a, b) => b.startedAt.localeCompare(a.startedAt))[0];
 
-/** Whether a test has ended with a better challenger, and the champion has stayed. */
-export const unused = (e: any, verdict: any, family: any): boolean =>
-  e.status === "completed" && !!verdict?.winner && verdict.winner.modelId !== e.championModelId && family?.champion?.modelId === e.championModelId;
-
 /** The days say when the last answer came. */
 export const resultsOf = (id: string): string => `v1/experiments/${encodeURIComponent(id)}/results?by=day`;
 
@@ -61,16 +57,34 @@ export function disagreement(v: any): string {
 const resultOf = (r: any, modelId: string): any =>
   !r.srm.warning && !r.mixedSplits && r.variants.find((x: any) => x.modelId === modelId && !x.variant.startsWith("__"));
 
-export function isWorse(r: any, modelId: string): boolean {
+function isWorse(r: any, modelId: string): boolean {
   const v = resultOf(r, modelId);
   return !!v && agreed(v) < 0;
+}
+
+/** Whether a challenger is shown to be behind in its rate or in its value. */
+export function isBehind(r: any, modelId: string): boolean {
+  const v = resultOf(r, modelId);
+  return !!v && Math.min(direction(v.anytime), direction(v.value?.anytime)) < 0;
+}
+
+const championOf = (r: any): any => r.variants.find((v: any) => v.variant === "__champion__");
+
+/** The ids of the models that a test shows to be better than this one. Challengers are compared only with the champion. */
+export function lostTo(r: any, modelId: string): string[] {
+  const champion = championOf(r)?.modelId;
+  if (modelId !== champion) return isWorse(r, modelId) ? [champion] : [];
+  return r.variants.filter((v: any) => v === resultOf(r, v.modelId) && agreed(v) > 0).map((v: any) => v.modelId);
 }
 
 /** Whether the reset that a challenger's result names is that of the champion. */
 const byChampion = (r: any, v: any): boolean => r.variants.some((c: any) => c.variant === "__champion__" && c.resetAt === v.resetAt);
 
-/** What a test shows against one of its challengers, as the end of a sentence; empty if nothing. */
+/** What a test shows against one of its models, as the end of a sentence; empty if nothing. */
 export function against(e: any, r: any, modelId: string): string {
+  if (modelId === e.championModelId && lostTo(r, modelId).length) {
+    return championOf(r).sharedLearning ? "is behind in a test that may be unfair to it" : isOpen(e) ? "is worse than a challenger in its test" : "lost its last test";
+  }
   const v = resultOf(r, modelId);
   if (!v) return "";
   if (v.resetAt && agreed(v) >= 0) return `${byChampion(r, v) ? "was compared with a champion that " : ""}was reset or replaced on ${day(v.resetAt)}, after most answers of its test`;
@@ -78,7 +92,7 @@ export function against(e: any, r: any, modelId: string): string {
   if (v.sharedLearningWarning && v.sharedLearning && agreed(v) < 0) return "is behind in a test that may be unfair to it";
   if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
   if (isOpen(e) && v.lastDays && v.lastDays.rate < v.lastDays.championRate) return "is behind on the last days of its test";
-  return disagreement(v) && Math.min(direction(v.anytime), direction(v.value.anytime)) < 0 ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
+  return disagreement(v) && isBehind(r, modelId) ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
 }
 
 /** What to say instead of a verdict that some days put in doubt. */
@@ -145,7 +159,7 @@ export function conclusion(e: any, r: any, names: Map<string, string>): Conclusi
 
 function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   const over = e.status === "completed" || e.status === "archived", stop = over ? "" : ", and you may stop";
-  const champion = r.variants.find((v: any) => v.variant === "__champion__");
+  const champion = championOf(r);
   const challengers = r.variants.filter((v: any) => v !== champion && v.variant !== "__holdout__");
   if (r.srm.warning) {
     return { answer: "This test cannot be trusted", text: "Customers are not divided as planned, so its groups cannot be compared. Look for requests that skip the test, then start a new one.", decided: false, broken: true };

@@ -700,7 +700,7 @@ state("the winner of an ended test is offered to a family without a champion", a
   await says(`models/${ids[1]}`, /Bad lost its last test/);
   await says(`tests/${id}`, /cards has no champion: requests to the family get an error/);
   await click("Make Old the champion");
-  await says("", /From the test “Cards”: The champion is better/);
+  await says("", /From the test “Cards”: Old is better/);
 });
 
 const promote = (api, id) => api("POST", `v1/models/${id}/registry`, { status: "champion", bypassRollbackGuard: true });
@@ -730,6 +730,28 @@ state("a champion that has lost needs nobody when the winner is gone", async ({ 
   await page.reload();
   await says("today", /Nothing\. No alert is due/);
   await says(`models/${old}`, /Old is fine/);
+});
+
+state("a former champion's lost test is on its page and in its dialog", async ({ page, api, says, click }) => {
+  const { ids: [old, good] } = await experiment(api, { Old: 20, Good: 40, Same: 20 }, 700);
+  const { id: other } = await api("POST", "v1/algorithm-models", { key: "other", name: "Other", family: "cards", modelType: "scorecard" });
+  await api("POST", `v1/models/${other}/registry`, { status: "challenger" });
+  await promote(api, good);
+  await says(`models/${good}`, /Good is fine/);
+  for (const champion of ["Good", "Other"]) {
+    if (champion === "Other") await promote(api, other);
+    await page.reload();
+    await says(`models/${old}`, /Old lost its last test\n/);
+    await click("Make champion");
+    await says("", new RegExp(`the champion\\?\\s+Old lost its last test\\.[^]*${champion} becomes a challenger[^]*From the test “Cards”: Good is better`));
+  }
+});
+
+state("an ended test names the model that was its champion", async ({ api, says }) => {
+  const { id, ids } = await experiment(api, { Old: 40, Bad: 5, Worse: 4 }, 300);
+  await says(`tests/${id}`, /The champion is better, and you may stop/);
+  await promote(api, ids[1]);
+  assert.doesNotMatch(await says("tests", /Old is better/), /champion/);
 });
 
 state("refusals have the words of the pages", async ({ page, api, says, click }) => {

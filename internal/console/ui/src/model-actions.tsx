@@ -3,10 +3,11 @@ import { h } from "preact";
 import { useState } from "preact/hooks";
 import { ApiError, call, refresh, useGet, useGets } from "./api";
 import { auc, days, field, num, pct, plural } from "./format";
+import { useLastTest } from "./last-test";
 import { stopped } from "./models";
 import { Act, Dialog, Problem } from "./parts";
 import { plainly } from "./refusals";
-import { actsAsChampion, against, challenges, conclusion, latest, openTest, resultsOf, takesPart, useNames } from "./verdict";
+import { actsAsChampion, against, conclusion, latest, openTest, resultsOf, takesPart, useNames } from "./verdict";
 
 const trained = (type: string): boolean => type !== "external_endpoint";
 
@@ -101,11 +102,14 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
   const family = useGet<any>(`v1/families/${encodeURIComponent(model.family)}`);
   const champion = family.data?.champion, tests = useGet<any[]>("+v1/experiments").data ?? [];
   // A family without a champion has had that of its last test.
-  const last = latest(tests.filter((e) => (champion ? e.championModelId === champion.modelId && challenges(e, model.id) : takesPart(e, model.id))));
+  const last = latest(tests.filter((e) => takesPart(e, model.id) && (!champion || takesPart(e, champion.modelId))));
   const open = openTest(model.family, tests), replaced = champion?.modelId ?? (open ?? last)?.championModelId;
   const before = replaced !== model.id && family.data?.members.find((m: any) => m.modelId === replaced);
   const now = useGet<any>(`v1/algorithm-models/${model.id}`).data, idle = now && stopped(now);
-  const results = useGet<any>(family.data && last ? resultsOf(last.id) : null).data, doubt = results && objection(last, results, model.id);
+  const results = useGet<any>(family.data && last ? resultsOf(last.id) : null).data;
+  // A loss counts whoever won. A win counts only in a test with the champion.
+  const own = useLastTest(model), shown = [...new Set([own.loss && own.test, last].filter(Boolean))];
+  const doubt = own.loss || (results && objection(last, results, model.id).replace("its last test", last === own.test ? "$&" : "an earlier test"));
   const [breaches, setBreaches] = useState<any[]>();
   const run = async () => {
     const set = (status: string) => call("POST", `v1/models/${model.id}/registry`, { status, ...(breaches && { bypassRollbackGuard: true }) });
@@ -132,7 +136,7 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
       {idle && <p><strong>{model.name} is {idle}.</strong> While it is, requests to the family would get an error and no score.</p>}
       <Compare models={[...(before ? [{ id: before.modelId, name: before.name }] : []), model]} />
       <p class="quiet">Impressions do not count here, so a model that gets fewer noes can look better and sell less. Only a test compares models.</p>
-      {family.data && last && <Tested test={last} />}
+      {family.data && shown.map((test) => <Tested key={test.id} test={test} />)}
       {breaches && <ul>{breaches.map((b) => <li>{signal(b.signal)}: {b.value.toFixed(2)}, the limit is {b.threshold.toFixed(2)}</li>)}</ul>}
     </Dialog>
   );

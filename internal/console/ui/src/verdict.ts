@@ -166,46 +166,48 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   }
   if (r.mixedSplits) return { answer: "This test cannot be trusted", text: "It has counted over several splits. End it, and ask whoever made it for a new one.", decided: false, broken: !over };
   const name = (v: any): string => names.get(v.modelId) ?? v.variant;
+  // After the end another model may be the champion, even the loser.
+  const former = over && names.get(e.championModelId), base = former || `the champion${over ? " of the test" : ""}`, Base = former || `T${base.slice(1)}`;
   const are = (vs: any[]): string => `${list(vs.map(name))} ${vs.length > 1 ? "are" : "is"}`;
   const [won, ...also] = challengers.filter((v: any) => agreed(v) > 0).sort((a: any, b: any) => (champion?.value ? b.value.mean - a.value.mean : b.rate - a.rate));
   const lost = challengers.filter((v: any) => agreed(v) < 0);
   const mixed = challengers.filter(disagreement).sort((a: any, b: any) => b.value.mean - a.value.mean);
   const uncounted = (vs: any[]): string => (champion.value.uncounted ? ` With the uncounted values, such as further purchases or refunds, it is ${list(vs.map((v) => amount(v.value.uncounted.mean)))} against ${amount(champion.value.uncounted.mean)}.` : "");
-  const earned = (vs: any[]): string => (vs.some((v) => v.value?.missing) ? ` ${withoutValues(r, names)}` : champion?.value ? ` An answer earns ${list(vs.map((v) => amount(v.value.mean)))} against the champion's ${amount(champion.value.mean)}.${uncounted(vs)}` : "");
+  const earned = (vs: any[]): string => (vs.some((v) => v.value?.missing) ? ` ${withoutValues(r, names)}` : champion?.value ? ` An answer earns ${list(vs.map((v) => amount(v.value.mean)))} against ${base}'s ${amount(champion.value.mean)}.${uncounted(vs)}` : "");
   const figures = (v: any): string => `${pct(v.rate)} accepted${v.value ? `, earns ${amount(v.value.mean)}` : ""}`;
   const choose = " Decide by what matters to you. The page of a model has “Make champion”.";
   const yesesOnly = champion?.value ? "" : " This counts yeses, not what they are worth.";
   const doubted = challengers.filter((v: any) => v.late?.warning);
-  const others = (vs: any[]): string => vs.map((v) => ` ${name(v)} ${disagreement(v)}.`).join("") + (lost.length ? ` ${are(lost)} worse than the champion.` : "");
+  const others = (vs: any[]): string => vs.map((v) => ` ${name(v)} ${disagreement(v)}.`).join("") + (lost.length ? ` ${are(lost)} worse than ${base}.` : "");
   const allLost = lost.length > 0 && lost.length === challengers.length;
   const turned = challengers.filter((v: any) => v.daysWarning);
   const replaced = challengers.filter((v: any) => v.replacedWarning && v !== won);
   if (replaced.length) {
     return {
       answer: `Not decided: ${list(replaced.map(name))} could not answer for some time`, decided: false, broken: isOpen(e), harmful: lost.length > 0,
-      text: `The champion answered instead in ${list(replaced.map((v: any) => num(v.replaced)))} decisions, as during a pause. That hides a difference.` +
-        `${won ? ` ${name(won)} is better than the champion, but may not be the best.` : ""}${others(mixed)} Start a new test.`,
+      text: `${Base} answered instead in ${list(replaced.map((v: any) => num(v.replaced)))} decisions, as during a pause. That hides a difference.` +
+        `${won ? ` ${name(won)} is better than ${base}, but may not be the best.` : ""}${others(mixed)} Start a new test.`,
     };
   }
   const richer = won && mixed.find((v: any) => direction(v.value.anytime) > 0 && v.value.mean > won.value.mean);
   if (richer) {
     return {
-      answer: `${name(richer)} has earned most, and ${name(won)} is better than the champion`, decided: true, earner: richer,
-      text: `${[richer, won, ...also].map((v) => `${name(v)}: ${figures(v)}.`).join(" ")} The champion: ${figures(champion)}. Each earns more than the champion; the test does not compare them with each other.` +
+      answer: `${name(richer)} has earned most, and ${name(won)} is better than ${base}`, decided: true, earner: richer,
+      text: `${[richer, won, ...also].map((v) => `${name(v)}: ${figures(v)}.`).join(" ")} ${Base}: ${figures(champion)}. Each earns more than ${base}; the test does not compare them with each other.` +
         others(mixed.filter((v: any) => v !== richer)) + (over ? "" : choose),
     };
   }
   const nameOf = (variant: string): string => name(r.variants.find((v: any) => v.variant === variant));
   if (won && r.orderWarning) {
     const said = inDoubt(r.orderWarning, r.days ?? [], nameOf);
-    return { answer: said.answer, text: `${are([won, ...also])} better than the champion, but it is not known which challenger is best. ${said.text}${over ? "" : choose}`, decided: false, broken: isOpen(e), harmful: lost.length > 0 };
+    return { answer: said.answer, text: `${are([won, ...also])} better than ${base}, but it is not known which challenger is best. ${said.text}${over ? "" : choose}`, decided: false, broken: isOpen(e), harmful: lost.length > 0 };
   }
   if (won) {
     return {
       answer: `${name(won)} is better${stop}`, winner: won, decided: true,
-      text: `${pct(won.rate)} accepted against the champion's ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points.` + earned([won]) +
-        (won.replacedWarning ? " Its lead may be larger: the champion often answered for it." : "") +
-        (also.length ? ` ${are(also)} better than the champion too (${also.map(figures).join("; ")}); the test does not say which of them is best.` : "") + others(mixed) +
+      text: `${pct(won.rate)} accepted against ${base}'s ${pct(champion?.rate)}: ${points(won.anytime.lower)} to ${points(won.anytime.upper)} points.` + earned([won]) +
+        (won.replacedWarning ? ` Its lead may be larger: ${base} often answered for it.` : "") +
+        (also.length ? ` ${are(also)} better than ${base} too (${also.map(figures).join("; ")}); the test does not say which of them is best.` : "") + others(mixed) +
         challengers.filter((v: any) => !v.anytime.conclusive && v.rate > won.rate).map((v: any) => ` ${name(v)} has more, ${pct(v.rate)}, but is not decided.`).join("") +
         (doubted.length ? ` Late answers could change the result of ${list(doubted.map(name))}.` : "") +
         (turned.length ? ` Some days put the result of ${list(turned.map(name))} in doubt.` : "") + yesesOnly,
@@ -215,7 +217,7 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   if (reset.length) {
     const changed = [...new Set(reset.map((v: any) => (byChampion(r, v) ? champion : v)))];
     return {
-      answer: `Not decided: ${list(changed.map((v) => (v === champion ? "the champion" : name(v))))} ${changed.length > 1 ? "were" : "was"} reset or replaced`, decided: false, broken: isOpen(e), harmful: lost.length > 0,
+      answer: `Not decided: ${list(changed.map((v) => (v === champion ? base : name(v))))} ${changed.length > 1 ? "were" : "was"} reset or replaced`, decided: false, broken: isOpen(e), harmful: lost.length > 0,
       text: `Most answers are from before that, so they say little about what customers get now.${others(mixed)}${over ? "" : " Start a new test."}`,
     };
   }
@@ -244,7 +246,7 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
   if (doubted.length) {
     return {
       answer: "Not decided: late answers could change the result", decided: false, broken: !over, harmful: lost.length > 0,
-      text: `Answers after the reward window do not count, and they matter for ${list(doubted.map(name))} against the champion.${others(mixed)} Make the window longer, then start a new test. A yes after a no to the same page is late too: then have closed offers reported as neutral.`,
+      text: `Answers after the reward window do not count, and they matter for ${list(doubted.map(name))} against ${base}.${others(mixed)} Make the window longer, then start a new test. A yes after a no to the same page is late too: then have closed offers reported as neutral.`,
     };
   }
   if (challengers.some((v: any) => v.earlyUntil)) {
@@ -261,14 +263,14 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
     return {
       answer: `${name(v)} ${disagreement(v)}`, decided: shown !== 0, earner: shown > 0 ? v : undefined, broken: v.value.missing && !over,
       harmful: lost.length > 0 || mixed.some((m: any) => (direction(m.value.anytime) || direction(m.anytime)) < 0),
-      text: `${pct(v.rate)} accepted against the champion's ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? choose : v.value.missing ? " Send them with all variants, and start a new test." : v.value.uncounted?.warning ? " If this stays, decide by these figures, unless they come from retries." : " Let it run if the value matters to you."),
+      text: `${pct(v.rate)} accepted against ${base}'s ${pct(champion?.rate)}.` + earned([v]) + others(rest) + (over ? "" : shown ? choose : v.value.missing ? " Send them with all variants, and start a new test." : v.value.uncounted?.warning ? " If this stays, decide by these figures, unless they come from retries." : " Let it run if the value matters to you."),
     };
   }
-  if (allLost) return { answer: `The champion is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + earned(lost) + yesesOnly, decided: true, winner: champion };
+  if (allLost) return { answer: `${Base} is better${stop}`, text: "Every challenger is accepted less, by more than chance explains." + earned(lost) + yesesOnly, decided: true, winner: champion };
   if (lost.length) {
     return {
-      answer: `${are(lost)} worse than the champion`, decided: false, harmful: true,
-      text: `${list(lost.map((v: any) => pct(v.rate)))} accepted against the champion's ${pct(champion?.rate)}: more than chance explains. ${are(challengers.filter((v: any) => !lost.includes(v)))} not decided.` + yesesOnly +
+      answer: `${are(lost)} worse than ${base}`, decided: false, harmful: true,
+      text: `${list(lost.map((v: any) => pct(v.rate)))} accepted against ${base}'s ${pct(champion?.rate)}: more than chance explains. ${are(challengers.filter((v: any) => !lost.includes(v)))} not decided.` + yesesOnly +
         (over ? "" : " End the test. To go on with the others, ask whoever made it for a new one: the console cannot make tests."),
     };
   }
@@ -287,7 +289,7 @@ function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
     const { from, rate, championRate } = turn.lastDays;
     return {
       answer: `Not decided, but ${name(turn)} is ${rate < championRate ? "behind" : "ahead"} since ${day(from)}`, decided: false, broken: isOpen(e),
-      text: `It had ${pct(rate)} since then, and the champion ${pct(championRate)}: more than chance explains. The earlier days hide that. Check that both work; the yeses of one may also be slower.${over ? "" : " Let the test run on, or start a new one."}`,
+      text: `It had ${pct(rate)} since then, and ${base} ${pct(championRate)}: more than chance explains. The earlier days hide that. Check that both work; the yeses of one may also be slower.${over ? "" : " Let the test run on, or start a new one."}`,
     };
   }
   if (over) return { answer: "No difference was shown", text: "The variants differ by no more than chance explains.", decided: false };

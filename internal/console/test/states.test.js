@@ -754,6 +754,21 @@ state("an ended test names the model that was its champion", async ({ api, says 
   assert.doesNotMatch(await says("tests", /Old is better/), /champion/);
 });
 
+state("a loser is not fine after a change of the split", async ({ page, api, says, click }) => {
+  const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString(), { id, ids } = await experiment(api, { Old: 0, Bad: 0, Same: 0 }, 0, [], ago(3));
+  for (const [k, rate] of [25, 5, 25].entries()) {
+    await api("POST", "v1/respond/bulk", { outcomes: await times(700, (i) => ({ customerId: `c${k}-${i}`, offerId: "card", modelId: ids[k], outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: ago(2) })) });
+  }
+  const split = (...shares) => api("PUT", `v1/experiments/${id}`, { trafficSplit: { championPct: 50 }, challengers: shares.map(([k, trafficPct]) => ({ modelId: ids[k], trafficPct })) });
+  await split([1, 10], [2, 40]);
+  await says(`models/${ids[1]}`, /Bad has no verdict since the split of its test was changed\n/, /before the split was changed, Old had 25\.0\s% of 700, Bad had 5\.0\s% of 700/);
+  await split([2, 50]);
+  await page.reload();
+  await says("", /Bad was taken out of its last test\n/, /bad had 5\.0\s% of 700/);
+  await click("Make champion");
+  await says("", /the champion\?\s+Bad was taken out of its last test\./);
+});
+
 state("refusals have the words of the pages", async ({ page, api, says, click }) => {
   const { ids } = await experiment(api, { Old: 0, New: 0 }, 10);
   const second = await api("POST", "v1/experiments", { key: "second", name: "Second", championModelId: ids[0], challengers: [{ modelId: ids[1], trafficPct: 50 }] });

@@ -30,7 +30,11 @@ export const stillChampion = (e: any, champion: any): string =>
 export function useLastTest(m: any): { test: any; loss?: string } {
   const tests = useGet<any[]>("+v1/experiments").data, families = useGet<any[]>("+v1/families").data;
   const test = m && tests && lastTest(m.id, tests), r = useGet<any>(test ? resultsOf(test.id) : null).data;
-  if (!tests || !families || (test && !r)) return { test };
+  // A test does not list a challenger that was taken out of it. Only its days still have the model's key.
+  const newest = m && tests && latest(tests.filter((e) => e.family === m.family || e === test));
+  const other = newest !== test && m.registryStatus !== "champion" && newest, ofOther = useGet<any>(other ? resultsOf(other.id) : null).data;
+  if (!tests || !families || (test && !r) || (other && !ofOther)) return { test };
+  if (ofOther?.days?.some((d: any) => d.variants.some((v: any) => v.variant === m.key))) return { test: other, loss: "was taken out of its last test" };
   if (!test) return { test, loss: "" };
   // Somebody has chosen a champion. Only a better model counts against it, not a lack of evidence.
   const better = lostTo(r, m.id), counts = m.registryStatus !== "champion" || (better.length ? available(better, families) : isBehind(r, m.id));

@@ -7,7 +7,7 @@ import { useLastTest } from "./last-test";
 import { stopped } from "./models";
 import { Act, Dialog, Problem } from "./parts";
 import { plainly } from "./refusals";
-import { actsAsChampion, against, conclusion, latest, openTest, resultsOf, takesPart, useNames } from "./verdict";
+import { actsAsChampion, against, beforeChange, conclusion, latest, openTest, resultsOf, takesPart, useNames } from "./verdict";
 
 const trained = (type: string): boolean => type !== "external_endpoint";
 
@@ -154,7 +154,7 @@ export function Tested({ test }: { test: any }) {
   const results = useGet<any>(resultsOf(test.id)).data, names = useNames(); // a challenger may be of another family
   if (!results) return null;
   const verdict = conclusion(test, results, names);
-  return <p class="why">From the test “<a href={`#/tests/${test.id}`}>{test.name}</a>”: <strong>{verdict.answer}.</strong> {verdict.text}</p>;
+  return <p class="why">From the test “<a href={`#/tests/${test.id}`}>{test.name}</a>”: <strong>{verdict.answer}.</strong> {verdict.text} {beforeChange(results, names)}</p>;
 }
 
 const monitoring = (id: string, span: number) => `v1/algorithm-models/${id}/monitoring?days=${span}`;

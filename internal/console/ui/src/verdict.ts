@@ -92,6 +92,7 @@ export function against(e: any, r: any, modelId: string): string {
   if (v.sharedLearningWarning && v.sharedLearning && agreed(v) < 0) return "is behind in a test that may be unfair to it";
   if (agreed(v) < 0) return isOpen(e) ? "is worse than the champion in its test" : "lost its last test";
   if (isOpen(e) && v.lastDays && v.lastDays.rate < v.lastDays.championRate) return "is behind on the last days of its test";
+  if (r.countedSince && !direction(v.anytime) && !direction(v.value?.anytime)) return `has no verdict since the split of its ${isOpen(e) ? "" : "last "}test was changed`;
   return disagreement(v) && isBehind(r, modelId) ? `in its ${isOpen(e) ? "" : "last "}test ${disagreement(v)}` : "";
 }
 
@@ -145,6 +146,18 @@ export function degraded(r: any, names: Map<string, string>): string {
   const named = (v: any): string => (v.variant === "__holdout__" ? "the holdout" : names.get(v.modelId) ?? variantName(v.variant));
   const counts = r.variants.filter((v: any) => v.endpoint?.degraded).map((v: any) => `${num(v.endpoint.degraded)} of ${plural(v.endpoint.decisions, "decision")} of ${named(v)}`);
   return counts.length ? `The endpoint gave no usable score in ${list(counts)}.` : "";
+}
+
+/** The shares before the last change of the split. They are no verdict: they may be of several splits. */
+export function beforeChange(r: any, names: Map<string, string>): string {
+  const figures: any[] = (r.days ?? []).filter((d: any) => r.countedSince && d.date < r.countedSince.slice(0, 10)).flatMap((d: any) => d.variants);
+  const variants = [...new Set<string>(["__champion__", ...figures.map((f) => f.variant)])].filter((v) => v !== "__holdout__");
+  const shares = variants.flatMap((variant) => {
+    const sum = (of: string): number => figures.reduce((n, f) => n + (f.variant === variant ? f[of] : 0), 0);
+    const name = names.get(r.variants.find((v: any) => v.variant === variant)?.modelId) ?? variantName(variant);
+    return sum("samples") ? [`${name} had ${pct(sum("positives") / sum("samples"))} of ${num(sum("samples"))}`] : [];
+  });
+  return shares.length ? `On the days before the split was changed, ${list(shares)}. The verdict does not count these answers.` : "";
 }
 
 /** Answers may pause for so many days, as from Friday to Monday. */

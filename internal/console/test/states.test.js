@@ -769,6 +769,21 @@ state("a loser is not fine after a change of the split", async ({ page, api, say
   await says("", /the champion\?\s+Bad was taken out of its last test\./);
 });
 
+state("an undo does not replace a newer promotion", async ({ page, api, says, click }) => {
+  const { id, ids } = await experiment(api, { Old: 20, Good: 40, Third: 20 }, 700);
+  await says(`tests/${id}`, /Make Good the champion/);
+  await click("Make Good the champion");
+  await says("", /Last 14 days/);
+  await click("Make Good the champion");
+  await click("Undo: make Old the champion again");
+  await promote(api, ids[2]);
+  await click("Make Old the champion");
+  await says("", /Nothing was undone: Third has become the champion since/);
+  assert.equal((await api("GET", "v1/families/cards")).champion.name, "Third");
+  await click("Cancel");
+  await page.getByRole("button", { name: /^Undo/ }).waitFor({ state: "detached" });
+});
+
 state("refusals have the words of the pages", async ({ page, api, says, click }) => {
   const { ids } = await experiment(api, { Old: 0, New: 0 }, 10);
   const second = await api("POST", "v1/experiments", { key: "second", name: "Second", championModelId: ids[0], challengers: [{ modelId: ids[1], trafficPct: 50 }] });

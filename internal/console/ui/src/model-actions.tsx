@@ -13,7 +13,7 @@ const trained = (type: string): boolean => type !== "external_endpoint";
 
 export function Actions({ model, loses }: { model: any; loses: boolean }) {
   const [asked, setAsked] = useState("");
-  const [undo, setUndo] = useState<{ id: string; name: string }>();
+  const [undo, setUndo] = useState<Replaced>();
   const [error, setError] = useState<Error>();
   const path = `v1/algorithm-models/${model.id}`;
   const close = () => setAsked("");
@@ -89,16 +89,30 @@ function Train({ path, model }: { path: string; model: any }) {
 
 const signal = (name: string): string => ({ auc: "AUC, relative drop", errorRate: "errors", logLoss: "log-loss, relative rise", calibration: "miscalibration" })[name] ?? `${field(name.replace(/^psi\./, ""))} has moved (PSI)`;
 
+/** A former champion, and the id of the model that took its place. */
+export interface Replaced { id: string; name: string; by: string }
+
 /** Gives a family the champion back that it had before. */
-export const Undo = ({ before, family, close, done }: { before: { id: string; name: string }; family: string; close: () => void; done: () => void }) => (
-  <Dialog title={`Make ${before.name} the champion again?`} confirm={`Make ${before.name} the champion`} close={close}
-    run={async () => { await call("POST", `v1/models/${before.id}/registry`, { status: "champion", bypassRollbackGuard: true }); done(); }}>
-    <p>All of <em>{family}</em> get it again. A test that ended with the change stays ended. If you have paused it since, resume it first: a paused champion refuses all requests.</p>
-  </Dialog>
-);
+export function Undo({ before, family, close, done }: { before: Replaced; family: string; close: () => void; done: () => void }) {
+  const run = async () => {
+    // The API takes no expected champion, so a promotion between these two calls is still replaced.
+    const { champion } = await call("GET", `v1/families/${encodeURIComponent(family)}`);
+    if (champion?.modelId !== before.by) {
+      refresh();
+      throw new Error(`Nothing was undone: ${champion ? `${champion.name} has become the champion` : "the family has lost its champion"} since your change.`);
+    }
+    await call("POST", `v1/models/${before.id}/registry`, { status: "champion", bypassRollbackGuard: true });
+    done();
+  };
+  return (
+    <Dialog title={`Make ${before.name} the champion again?`} confirm={`Make ${before.name} the champion`} close={close} run={run}>
+      <p>All of <em>{family}</em> get it again. A test that ended with the change stays ended. If you have paused it since, resume it first: a paused champion refuses all requests.</p>
+    </Dialog>
+  );
+}
 
 /** Both models over the same days, and what the rollback guard says. */
-export function Promote({ model, close, done }: { model: any; close: () => void; done: (before: { id: string; name: string } | undefined) => void }) {
+export function Promote({ model, close, done }: { model: any; close: () => void; done: (before: Replaced | undefined) => void }) {
   const family = useGet<any>(`v1/families/${encodeURIComponent(model.family)}`);
   const champion = family.data?.champion, tests = useGet<any[]>("+v1/experiments").data ?? [];
   // A family without a champion has had that of its last test.
@@ -126,7 +140,7 @@ export function Promote({ model, close, done }: { model: any; close: () => void;
       if (e instanceof ApiError && e.body?.rollbackGuardBreaches) setBreaches(e.body.rollbackGuardBreaches);
       throw e;
     }
-    done(champion && { id: champion.modelId, name: champion.name });
+    done(champion && { id: champion.modelId, name: champion.name, by: model.id });
   };
   return (
     <Dialog title={`Make ${model.name} the champion?`} confirm={breaches ? "Make it the champion all the same" : `Make ${model.name} the champion`} danger={!!(breaches || idle)} close={close} run={run}>

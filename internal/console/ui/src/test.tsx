@@ -5,7 +5,7 @@ import { call, refresh, useGet } from "./api";
 import { Interval, Lines, niceMax, Scale } from "./chart";
 import { amount, day, num, pct, plural, points } from "./format";
 import { beatenChampion, stillChampion } from "./last-test";
-import { Promote, Undo } from "./model-actions";
+import { Promote, Undo, type Replaced } from "./model-actions";
 import { stopped } from "./models";
 import { Optimization } from "./optimization";
 import { Act, Answer, Dialog, Panel, Problem, Scroll, Waiting } from "./parts";
@@ -136,7 +136,7 @@ function Decide({ experiment: e, verdict, needed }: { experiment: any; verdict: 
   const [asked, setAsked] = useState("");
   const [error, setError] = useState<Error>();
   const family = useGet<any>(e.family ? `v1/families/${encodeURIComponent(e.family)}` : null);
-  const [undo, setUndo] = useState<{ id: string; name: string }>();
+  const [undo, setUndo] = useState<Replaced>();
   const winner = verdict?.winner && family.data?.members.find((m: any) => m.modelId === verdict.winner.modelId && m.registryStatus !== "champion");
   const path = `v1/experiments/${e.id}`, close = () => setAsked("");
   const set = async (status: string) => {
@@ -154,7 +154,7 @@ function Decide({ experiment: e, verdict, needed }: { experiment: any; verdict: 
       {open && <Act needs="editor" onClick={() => setAsked("end")}>End the test</Act>}
       {error && <Problem error={error} />}
       {asked === "promote" && <Promote model={{ ...winner, id: winner.modelId, family: e.family }} close={close} done={setUndo} />}
-      {undo && <Act needs="admin" onClick={() => setAsked("undo")}>Undo: make {undo.name} the champion again</Act>}
+      {undo && undo.by === family.data?.champion?.modelId && <Act needs="admin" onClick={() => setAsked("undo")}>Undo: make {undo.name} the champion again</Act>}
       {asked === "undo" && undo && <Undo before={undo} family={e.family} close={close} done={() => setUndo(undefined)} />}
       {asked === "pause" && <Dialog title={`Pause ${e.name}?`} confirm="Pause the test" close={close} run={() => call("PUT", path, { status: "paused" })}><p>Until it goes on, everybody gets the champion of the test, and nothing counts for the test.</p></Dialog>}
       {asked === "end" && <Dialog title={`End ${e.name}?`} confirm={noChampion ? "End it all the same" : "End the test"} danger={noChampion} close={close} run={() => call("PUT", path, { status: "completed" })}>

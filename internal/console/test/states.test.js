@@ -784,6 +784,20 @@ state("an undo does not replace a newer promotion", async ({ page, api, says, cl
   await page.getByRole("button", { name: /^Undo/ }).waitFor({ state: "detached" });
 });
 
+state("a decided test says that its answers, or its yeses, have stopped", async ({ page, api, says }) => {
+  const ago = (days) => new Date(Date.now() - days * 86400e3).toISOString(), { id, ids } = await experiment(api, { Old: 0, New: 0, Same: 0 }, 0, [], ago(8));
+  const answer = async (day, n, rates) => {
+    for (const [k, rate] of rates.entries()) await api("POST", "v1/respond/bulk", { outcomes: await times(n, (i) => ({ customerId: `c${k}-${day}-${i}`, modelId: ids[k], outcome: i % 100 < rate ? "accept" : "dismiss", timestamp: ago(day) })) });
+    await page.reload();
+  };
+  await answer(6, 700, [10, 40, 10]);
+  assert.doesNotMatch(await says(`tests/${id}`, /New is better, but no answer has come since \d+ \w+\n/), /you may stop/);
+  await answer(1, 3, [0, 0, 0]); // too few to miss a yes
+  await says("", /New is better, and you may stop/);
+  await answer(2, 100, [0, 0, 0]);
+  await says("today", /New is better, but no yes has come since \d+ \w+\./, /Check that your application/);
+});
+
 state("refusals have the words of the pages", async ({ page, api, says, click }) => {
   const { ids } = await experiment(api, { Old: 0, New: 0 }, 10);
   const second = await api("POST", "v1/experiments", { key: "second", name: "Second", championModelId: ids[0], challengers: [{ modelId: ids[1], trafficPct: 50 }] });

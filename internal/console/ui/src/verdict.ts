@@ -163,15 +163,27 @@ export function beforeChange(r: any, names: Map<string, string>): string {
 /** Answers may pause for so many days, as from Friday to Monday. */
 const quietDays = 3;
 
+/** Says that the answers of an active test have stopped, or the yeses of all its variants; empty if they come. */
+function silence(e: any, r: any): string {
+  const byDay: any[] = r.days ?? [], last = byDay.findIndex((d) => d.variants.some((v: any) => v.positives));
+  if (e.status !== "active" || !byDay.length) return "";
+  if (days(byDay[0].date) > quietDays) return `no answer has come since ${day(byDay[0].date)}`;
+  if (last < 1 || days(byDay[last].date) <= quietDays) return "";
+  const sum = (of: any[], count: string): number => of.flatMap((d) => d.variants).reduce((n, v) => n + v[count], 0), before = byDay.slice(last);
+  const yeses = sum(before, "positives"), expected = (yeses / sum(before, "samples")) * sum(byDay.slice(0, last), "samples");
+  return Math.min(expected, yeses) >= missedRewards ? `no yes has come since ${day(byDay[last].date)}` : "";
+}
+
 /** A verdict allows for missing answers as far as totals and days show them. A better variant may also have more answers, so it stands. */
 export function conclusion(e: any, r: any, names: Map<string, string>): Conclusion {
-  const said = withSharedLearning(verdictOf(e, r, names), r, names, isOpen(e));
+  const shown = withSharedLearning(verdictOf(e, r, names), r, names, isOpen(e)), silent = !shown.broken && silence(e, r);
+  const said = silent ? { ...shown, answer: `${shown.answer}, but ${silent}`, text: `${shown.text} Check that your application works and that its answers arrive.`, broken: true } : shown;
   if (!r.answers?.warning || !(said.decided || said.harmful)) return said;
   return { ...said, text: `${said.text} One variant has more than its share of the answers. More yeses can cause that. Before you act, check that no answers get lost.` };
 }
 
 function verdictOf(e: any, r: any, names: Map<string, string>): Conclusion {
-  const over = e.status === "completed" || e.status === "archived", stop = over ? "" : ", and you may stop";
+  const over = e.status === "completed" || e.status === "archived", stop = over || silence(e, r) ? "" : ", and you may stop";
   const champion = championOf(r);
   const challengers = r.variants.filter((v: any) => v !== champion && v.variant !== "__holdout__");
   if (r.srm.warning) {

@@ -11,8 +11,10 @@
 // The reward is that of the choice: outcomes that name the chosen offer, or none,
 // count; those of other candidates do not. Where outcomes name other candidates
 // and none the choice, the client may have shown them next to it, and the choice
-// failed. The decision is left out as overridden only if the client reports what it
-// shows: one of these outcomes is an impression, or Options.Answered says so.
+// failed. The decision is overridden only if the client reports what it shows: one
+// of these outcomes is an impression, or Options.Answered says so. It then has the
+// reward of the first such candidate: that is what the choice led to. Leaving it out
+// would favour a policy that gives the held-back offer to customers who seldom buy.
 //
 // Of several outcomes the greatest gain and the greatest cost count. Without a table of
 // rewards a positive outcome is 1 and any other 0. A decision without an outcome
@@ -23,6 +25,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -115,7 +118,7 @@ type Log struct {
 	Unanswered int              `json:"unanswered"`
 	OtherOffer int              `json:"otherOffer"` // they count 0, and only another candidate has an outcome, or a reward
 	NoChoice   int              `json:"noChoice"`   // left out: nothing was chosen
-	Overridden int              `json:"overridden"` // left out: the client chose otherwise
+	Overridden int              `json:"overridden"` // the client showed another candidate, whose reward they have
 	Immature   int              `json:"immature"`   // left out: too young
 	Repeated   int              `json:"repeated"`   // left out: another record has the id
 	Excess     int              `json:"excess"`     // left out: beyond the bound
@@ -393,46 +396,71 @@ func (l *loader) reward(d *evaluate.Decision) bool {
 	for _, reward := range o.Rewards {
 		d.Paid = d.Paid || reward.Conversion
 	}
-	chosen, counted, other := d.Candidates[d.Choice].OfferID, 0, 0
-	gain, cost, otherGain, reportsShown := 0.0, 0.0, 0.0, o.Answered
-	for i := range l.outcomes[d.ID] {
-		x := &l.outcomes[d.ID][i]
-		if x.family != d.Family || o.Window > 0 && x.at > decision.Time(d.At)+decision.Time(o.Window.Milliseconds()) {
-			continue
-		}
-		switch {
-		case x.offer == chosen || x.offer == "":
-			counted++
-			l.log.Types[x.kind]++
-			worth := o.Rewards.of(x)
-			gain, cost = max(gain, worth), max(cost, -worth)
-		case slices.ContainsFunc(d.Candidates, func(c evaluate.Candidate) bool { return c.OfferID == x.offer }):
+	shown := l.shown(d)
+	if shown != d.Candidates[d.Choice].OfferID {
+		l.log.Overridden++
+	}
+	counted, other := 0, 0
+	gain, cost, otherGain := 0.0, 0.0, 0.0
+	for x := range l.outcomesOf(d) {
+		if x.offer != shown && x.offer != "" {
 			other++
 			otherGain = max(otherGain, o.Rewards.of(x))
-			reportsShown = reportsShown || x.kind == "impression"
+			continue
 		}
+		counted++
+		l.log.Types[x.kind]++
+		worth := o.Rewards.of(x)
+		gain, cost = max(gain, worth), max(cost, -worth)
 	}
-	switch {
-	case counted == 0 && other > 0 && reportsShown:
-		l.log.Overridden++
-		return false
-	case counted == 0:
+	if counted == 0 {
 		l.log.Unanswered++
 		if other > 0 {
 			l.log.OtherOffer++
 		}
-		if o.Answered {
-			return false
-		}
-	default:
-		l.log.Outcomes += counted
-		d.Reward = gain - cost
-		if d.Reward == 0 && otherGain > 0 {
-			l.log.OtherOffer++
-		}
+		return !o.Answered
+	}
+	l.log.Outcomes += counted
+	if d.Reward = gain - cost; d.Reward == 0 && otherGain > 0 {
+		l.log.OtherOffer++
 	}
 	if d.Reward != 0 {
 		l.log.Rewarded++
 	}
 	return true
+}
+
+// shown returns the offer that the client showed: the choice, or the first that it reported in its place.
+func (l *loader) shown(d *evaluate.Decision) string {
+	chosen := d.Candidates[d.Choice].OfferID
+	var first *outcome
+	for x := range l.outcomesOf(d) {
+		if x.offer == chosen || x.offer == "" {
+			return chosen
+		}
+		if (x.kind == "impression" || l.options.Answered) && (first == nil || x.at < first.at) {
+			first = x
+		}
+	}
+	if first == nil {
+		return chosen
+	}
+	return first.offer
+}
+
+// outcomesOf yields the outcomes in a decision's window that name one of its candidates, or no offer.
+func (l *loader) outcomesOf(d *evaluate.Decision) iter.Seq[*outcome] {
+	end := decision.Time(d.At) + decision.Time(l.options.Window.Milliseconds())
+	return func(yield func(*outcome) bool) {
+		for i := range l.outcomes[d.ID] {
+			x := &l.outcomes[d.ID][i]
+			if x.family != d.Family || l.options.Window > 0 && x.at > end {
+				continue
+			}
+			known := x.offer == "" || slices.ContainsFunc(d.Candidates, func(c evaluate.Candidate) bool { return c.OfferID == x.offer })
+			if known && !yield(x) {
+				return
+			}
+		}
+	}
 }

@@ -85,14 +85,14 @@ func TestOutcomesAreJoined(t *testing.T) {
 		choose("other", 9, func(d *decisionlog.Decision) { d.ModelID, d.ModelKey, d.Family = "model_2", "other", "g" }),
 	)
 	all, log := load(t, path, Options{})
-	for id, want := range map[string]float64{"clicked": 1, "dismissed": 0, "silent": 0, "slate": 0, "unnamed": 0, "late": 1, "other": 0} {
+	for id, want := range map[string]float64{"clicked": 1, "dismissed": 0, "silent": 0, "slate": 0, "unnamed": 0, "late": 1, "other": 0, "overridden": 0} {
 		if d, ok := all[id]; !ok || d.Reward != want {
 			t.Errorf("%s: %v, reward %v, want %v", id, ok, d.Reward, want)
 		}
 	}
 	want := Log{
-		Read: log.Read, Decisions: 7, From: at + 60_000, To: at + 9*60_000, Models: log.Models,
-		Outcomes: 5, Unmatched: 1, Types: map[string]int{"click": 1, "convert": 1, "dismiss": 1, "impression": 2}, Rewarded: 2, Unanswered: 3, OtherOffer: 1, NoChoice: 1, Overridden: 1, Repeated: 1,
+		Read: log.Read, Decisions: 8, From: at + 60_000, To: at + 9*60_000, Models: log.Models,
+		Outcomes: 6, Unmatched: 1, Types: map[string]int{"click": 1, "convert": 1, "dismiss": 1, "impression": 3}, Rewarded: 2, Unanswered: 3, OtherOffer: 1, NoChoice: 1, Overridden: 1, Repeated: 1,
 	}
 	if fmt.Sprint(*log) != fmt.Sprint(want) {
 		t.Errorf("log %+v, want %+v", *log, want)
@@ -105,7 +105,7 @@ func TestOutcomesAreJoined(t *testing.T) {
 		t.Errorf("decision %+v", d)
 	}
 
-	if all, log := load(t, path, Options{Window: time.Hour, Answered: true}); all["late"].ID != "" || all["silent"].ID != "" || log.Unanswered != 4 || log.Decisions != 3 {
+	if all, log := load(t, path, Options{Window: time.Hour, Answered: true}); all["late"].ID != "" || all["silent"].ID != "" || log.Unanswered != 4 || log.Decisions != 4 {
 		t.Errorf("within an hour, answered alone: %+v", log)
 	}
 	rewards, err := ParseRewards(map[string]string{"click": "2", "convert": "value", "dismiss": "-1"})
@@ -128,7 +128,7 @@ func TestOutcomesAreJoined(t *testing.T) {
 	if all, _ := load(t, path, Options{Until: at + 2*60_000}); len(all) != 1 || all["clicked"].ID == "" {
 		t.Errorf("until the second: %v", all)
 	}
-	if _, log := load(t, path, Options{Mature: 92 * time.Minute}); log.Immature != 3 || log.Decisions != 4 {
+	if _, log := load(t, path, Options{Mature: 92 * time.Minute}); log.Immature != 3 || log.Decisions != 5 {
 		t.Errorf("92 minutes old: %+v", log)
 	}
 	if _, log := load(t, path, Options{Max: 2}); log.Decisions != 2 || log.Excess != 6 {
@@ -228,7 +228,7 @@ func TestFirstOfferOfAPageFailsWhenAnotherIsAccepted(t *testing.T) {
 	if _, log := load(t, path, Options{}); log.Decisions != 2 || log.Rewarded != 1 || log.OtherOffer != 1 {
 		t.Errorf("got %+v, want one success of two", log)
 	}
-	if _, log := load(t, path, Options{Answered: true}); log.Decisions != 1 || log.Overridden != 1 {
+	if _, log := load(t, path, Options{Answered: true}); log.Decisions != 2 || log.Rewarded != 2 || log.Overridden != 1 {
 		t.Errorf("answered: got %+v, want one overridden", log)
 	}
 }
@@ -307,5 +307,16 @@ func TestDecisionsThatAreLeftOutAreNotBare(t *testing.T) {
 	path := write(t, choose("x", 1, bare), choose("y", 2, bare), choose("z", 3), respond(1, "z", "a", "click", decision.Positive, 4))
 	if _, log := load(t, path, Options{Answered: true}); log.Bare != 0 || log.Decisions != 1 {
 		t.Errorf("%d of %d decisions are bare, want 0 of 1", log.Bare, log.Decisions)
+	}
+}
+
+// The choice is "a". The client holds it back, and shows a page of the others.
+func TestAnOverriddenDecisionHasTheRewardOfItsReplacement(t *testing.T) {
+	for accepted, want := range map[string]float64{"b": 1, "c": 0} {
+		all, log := load(t, write(t, choose("1", 1), respond(1, "1", "c", "impression", decision.Neutral, 3), respond(2, "1", "b", "impression", decision.Neutral, 2),
+			respond(3, "1", accepted, "accept", decision.Positive, 4)), Options{})
+		if d, ok := all["1"]; !ok || d.Reward != want || d.Choice != 0 || log.Overridden != 1 {
+			t.Errorf("%s is accepted: got %+v and %+v, want the choice with a reward of %v", accepted, d, log, want)
+		}
 	}
 }

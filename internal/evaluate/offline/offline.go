@@ -59,7 +59,7 @@ func left(l *logged.Log) string {
 		n    int
 		what string
 	}{
-		{l.NoChoice, "without a choice"}, {l.Overridden, "overridden by the client"}, {l.Immature, "too young"},
+		{l.NoChoice, "without a choice"}, {l.Immature, "too young"},
 		{l.Repeated, "repeated"}, {l.Excess, "beyond --max"},
 	} {
 		if p.n > 0 {
@@ -96,6 +96,9 @@ func warnings(m *registry.Offline, l *logged.Log) (all []string) {
 	}
 	if l.OtherOffer > 0 {
 		warn("%d decisions have outcomes or rewards of other offers only and count 0: of a page with several offers, these figures are of the first place, not of the page; if the client showed those instead of the first, see --answered", l.OtherOffer)
+	}
+	if l.Overridden > 0 {
+		warn("in %d of %d decisions the client showed another offer than the choice, and its reward counts. The estimates assume that the client would hold back the same offers of %s, and replace them in the same way", l.Overridden, l.Decisions, m.Model.Key)
 	}
 	if l.Degraded > 0 {
 		warn("%d decisions were degraded: the model's endpoint gave no score, or one outside 0 to 1", l.Degraded)

@@ -125,10 +125,10 @@ def respond(
     """
     if value is not None and plain(value) is None:
         raise ValueError(f"value is {value!r}; give the amount, or None for an outcome without one")
+    if (decision.id if isinstance(decision, Decision) else decision) == "":
+        raise ValueError("a dry run is no decision; pass None, with the customer, the attributes and the offer that was shown")
     decision_id = decision
     if isinstance(decision, Decision):
-        if not decision.id:
-            raise ValueError("a dry run is no decision; pass None, with the customer, the attributes and the offer that was shown")
         # With these, the outcome is recorded even if the decision was forgotten.
         decision_id = decision.id
         customer, offer = identifier(customer, "customer") or decision.customer, identifier(offer, "offer") or decision.best
@@ -386,6 +386,8 @@ def record(
                 idempotencyKey=f"{ascii_prefix}-{n}", importId=prefix, timestamp=moments[n] if moments else None,
             )  # fmt: skip
 
+    for _ in outcomes():  # a row that cannot be sent raises now, before any is written
+        pass
     recorded = (yield from _recorded(session, key, timed=bool(time))) if key else Counter[int]()
     if recorded is None and not (yield from _repeatable(session, prefix)):
         raise PraetorError(f"the import {key} exists, and a second run could count its rows twice; choose another key, or undo it")
@@ -404,7 +406,12 @@ def record(
     unsent = (o for o in outcomes() if o["idempotencyKey"] not in skipped)
     new = 0
     for chunk in chain(chunks(islice(unsent, 1 if skipped else 0), 1), chunks(unsent, OUTCOMES_OF_A_REQUEST)):
-        answer = yield from _record_rows(session, chunk)
+        try:
+            answer = yield from _record_rows(session, chunk)
+        except PraetorError as error:
+            if not key:  # a second call would get another, and record the rows again
+                error.args = (f'{error}. Other rows may be recorded: go on with key="{prefix}", or first call undo_import("{prefix}")',)
+            raise
         # A duplicate that the history did not have is from a try whose answer was lost.
         new += answer["succeeded"] if recorded is None else len(chunk)
     return new

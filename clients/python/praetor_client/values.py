@@ -96,7 +96,10 @@ def rows(frame: pd.DataFrame) -> Iterator[dict[str, Any]]:
     for _, *row in frame.itertuples(name=None):  # without the index, a frame without columns has no rows
         attributes = {}
         for column, value in zip(columns, row):
-            value = plain(value)
+            try:
+                value = plain(value)
+            except ValueError as error:
+                raise ValueError(f"{column}: {error}") from None
             if value is not None:
                 attributes[column] = value
         yield attributes
@@ -175,6 +178,10 @@ def labels(frame: pd.DataFrame, target: str, positive: Any) -> pd.Series[bool]:
     if positive is True and column.nunique() > 2:
         others = int((~success & (column != 0)).sum())
         warnings.warn(f"{others} rows count as failures, as their {target} is neither 0 nor 1; make the column True or False, or name `positive`", stacklevel=2)
+    if isinstance(positive, str):
+        failures = column[~success].astype(str).str.strip().str.lower()
+        if odd := int(failures.isin([positive.strip().lower(), ""]).sum()):
+            warnings.warn(f"{odd} rows count as failures, as their {target} is empty or another spelling of {positive!r}", stacklevel=2)
     return success
 
 

@@ -223,3 +223,19 @@ def test_compare_leaves_out_a_few_fallbacks() -> None:
     with Client("http://n.test", "key", transport=httpx.MockTransport(answer)) as client, pytest.warns(UserWarning, match="1 of 200 rows"):
         table = client.compare(["m"], frame, "y")
     assert (table.brier["m"], table.rows["m"]) == (0, 199)
+
+
+def test_a_table_with_an_infinite_value_is_refused_whole(client: Client) -> None:
+    table = pd.DataFrame({"ratio": [1.0] * 2500 + [float("inf")], "y": [True, False] * 1250 + [True]})
+    with pytest.raises(ValueError, match="ratio: a value is infinite"):
+        client.record(table, "y", key="infinite")
+    assert client.record(table.replace(float("inf"), 2.0), "y", key="infinite") == len(table)
+
+
+def test_an_error_names_the_import_that_it_leaves_unfinished(client: Client) -> None:
+    table = pd.DataFrame({"offerId": ["a", "b" * 300, "c"], "y": [True, False, True]})
+    with pytest.raises(PraetorError, match="row 1: .* may be recorded") as failure:
+        client.record(table, "y")
+    key = str(failure.value).split('key="')[1].split('"')[0]
+    table.loc[1, "offerId"] = "b"
+    assert client.record(table, "y", key=key) == 1

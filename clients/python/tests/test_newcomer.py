@@ -19,6 +19,11 @@ def test_help_shows_the_parameters() -> None:
         assert list(inspect.signature(client.record).parameters)[:3] == ["frame", "target", "positive"]
 
 
+def test_another_spelling_of_the_success_is_named() -> None:
+    with pytest.warns(UserWarning, match="2 rows count as failures, as their bought is empty or another spelling"):
+        assert list(labels(pd.DataFrame({"bought": ["yes", "Yes ", "", "no"]}), "bought", "yes")) == [True, False, False, False]
+
+
 def test_counts_are_no_labels() -> None:
     with pytest.warns(UserWarning, match="2 rows count as failures, as their orders is neither 0 nor 1"):
         assert list(labels(pd.DataFrame({"orders": [0, 1, 2, 3]}), "orders", True)) == [False, True, False, False]

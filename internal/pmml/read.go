@@ -28,7 +28,8 @@ const (
 	maxDepth  = 100       // of nested elements
 	maxAttrs  = 100       // of one element: they are searched one by one
 	maxDigits = 400       // of a number: that of a field is read for each predictor
-	maxParts  = 1_000_000 // tags and attributes: 200,000 predictors; each takes up to 400 bytes of memory
+	maxParts  = 1_000_000 // tags and attributes: 200,000 predictors
+	partBytes = 400       // of memory that one of them takes at most
 
 	maxDeclaration = 1000 // bytes of <?xml … ?>
 )
@@ -84,6 +85,15 @@ func Read(document []byte) (Model, error) {
 	return m, d.problems.Err()
 }
 
+// ReadingBytes returns about how much memory Read takes at most for a document.
+func ReadingBytes(document []byte) int64 {
+	return int64(min(countParts(document), maxParts)) * partBytes
+}
+
+func countParts(document []byte) int {
+	return bytes.Count(document, []byte("<")) + bytes.Count(document, []byte("="))
+}
+
 // node is an element.
 type node struct {
 	XMLName  xml.Name
@@ -120,7 +130,7 @@ func (n *node) children(name string) (all []*node) {
 // reading into structs is recursive. Its parts are counted before, by the character that
 // each must have, as the decoder reads all attributes of an element at once.
 func parseXML(document []byte) (*node, error) {
-	if parts := bytes.Count(document, []byte("<")) + bytes.Count(document, []byte("=")); parts > maxParts {
+	if parts := countParts(document); parts > maxParts {
 		return nil, fmt.Errorf("it has %d tags and attributes, want at most %d", parts, maxParts)
 	}
 	if n := bytes.Count(document, []byte(">")) + bytes.Count(document, []byte("&")); n > maxParts { // each takes six bytes in JSON

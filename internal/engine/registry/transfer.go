@@ -222,7 +222,12 @@ func (s *Registry) importPMML(ctx context.Context, w core.Write, in Import) (*ca
 	if err := json.Unmarshal(in.Model, &document); err != nil {
 		return nil, core.Receipt{}, decision.Invalid("model", "must be a string with the text of the PMML document")
 	}
-	m, err := pmml.Read([]byte(document))
+	text := []byte(document)
+	if n := pmml.ReadingBytes(text); s.StateMemory > 0 && n > s.StateMemory {
+		return nil, core.Receipt{}, decision.Errorf(decision.KindTooLarge, "reading the document takes up to %d MiB, and this node has %d MiB for it; "+
+			"send a smaller model, or raise --max-memory", n>>20, s.StateMemory>>20)
+	}
+	m, err := pmml.Read(text)
 	if err != nil {
 		return nil, core.Receipt{}, err
 	}

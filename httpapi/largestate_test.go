@@ -55,6 +55,7 @@ func TestLargeStatesTakeTurns(t *testing.T) {
 		{post, models + "/import", importOf("logistic_regression", state)},
 		{get, models + "/m/export", ""},
 		{get, models + "/m?include=modelState", ""},
+		{post, "/api/v1/outcome-types", `{"key":"k","name":"k","classification":"positive","unknown":{` + numbered(2000, `"%d":1`) + `}}`},
 	}
 	a.stateTurns.node <- struct{}{}
 	status := make(chan int, len(large))
@@ -147,6 +148,7 @@ func TestAStateIsRefusedByWhatReadingItCosts(t *testing.T) {
 			`Tree=0\nnum_leaves=1\nnum_cat=0\nleaf_value=0.1\nend of trees\npraetor_columns:[` + strings.Repeat("0,", 250_000) + `0]"}`},
 		{post, models + "/import", `{"format":"lightgbm_text","key":"a","name":"a","model":"tree\nversion=v3\nobjective=binary\nfeature_names=a\n` +
 			`Tree=0\nnum_leaves=1\nnum_cat=0\nleaf_value=0.1\nend of trees\n` + strings.Repeat("x", 1700<<10) + `"}`},
+		{post, models + "/import", `{"format":"pmml","key":"a","name":"a","model":"<PMML>` + strings.Repeat("<a/>", 200_000) + `</PMML>"}`},
 		{post, models + "/import", importOf("logistic_regression", state)},
 		{post, models + "/import", importOf("online_learner", `"versions":[{"version":1,"reason":"train","modelType":"online_learner",`+state+`}]`)},
 	} {

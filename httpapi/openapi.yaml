@@ -4661,7 +4661,7 @@ components:
         `body_memory` and `answer_memory`, the memory for large requests or for large answers is in use;
         `client_gone`, the client closed its side of the connection while a ranking or a serve waited;
         `reads_busy`, a read waited 30 seconds for its turn;
-        `states_busy`, a request that changes a model, or reads its state, did so.
+        `states_busy`, a request that changes a model, reads its state, or has large settings did so.
       headers:
         Retry-After: {$ref: "#/components/headers/RetryAfter"}
       content:

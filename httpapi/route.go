@@ -41,7 +41,7 @@ type route struct {
 	// waits: a read that waits for other nodes, or in a queue of its own. It takes no turn,
 	// as it would hold up the others while it does nothing.
 	waits bool
-	// hasState says whether a request may bring or ask for a large state of a model. It then waits for
+	// hasState says whether a request may ask for a large state of a model. It then waits for
 	// one of the few turns for states, and for no turn of reads. nil: never.
 	hasState func(*request) bool
 	// rebuilds says whether a request may load or copy a model's state in the log, which all writes wait

@@ -27,12 +27,12 @@ func (s *Server) apiRoutes() []*route {
 	const experiments, experiment = "/api/v1/experiments", "/api/v1/experiments/{id}"
 	table := []*route{
 		{method: get, path: models, access: viewer, class: ClassRead, strong: true, handle: s.listModels},
-		{method: post, path: models, access: editor, class: ClassWrite, write: true, hasState: largeBody, rebuilds: costlyCreate, handle: s.createModel},
+		{method: post, path: models, access: editor, class: ClassWrite, write: true, rebuilds: costlyCreate, handle: s.createModel},
 		{method: remove, path: models, access: editor, class: ClassWrite, write: true, handle: s.deleteModelByQuery},
 		{method: get, path: model, access: viewer, class: ClassRead, strong: true, hasState: includesState, handle: s.getModel},
-		{method: put, path: model, access: editor, class: ClassWrite, write: true, hasState: largeBody, rebuilds: moreThanStatus, handle: s.updateModel},
+		{method: put, path: model, access: editor, class: ClassWrite, write: true, rebuilds: moreThanStatus, handle: s.updateModel},
 		{method: remove, path: model, access: editor, class: ClassWrite, write: true, handle: s.deleteModel},
-		{method: post, path: models + "/import", access: admin, class: ClassWrite, write: true, maxBody: maxImport, bodyTime: importTime, hasState: largeBody, rebuilds: always, handle: s.importModel},
+		{method: post, path: models + "/import", access: admin, class: ClassWrite, write: true, maxBody: maxImport, bodyTime: importTime, rebuilds: always, handle: s.importModel},
 		{method: get, path: model + "/predictors", access: viewer, class: ClassRead, waits: true, handle: s.modelPredictors},
 		{method: get, path: model + "/export", access: editor, class: ClassRead, hasState: always, handle: s.exportModel},
 		{method: post, path: model + "/restore", access: editor, class: ClassWrite, write: true, rebuilds: always, handle: s.restoreVersion},
@@ -49,7 +49,7 @@ func (s *Server) apiRoutes() []*route {
 		{method: post, path: model + "/reset-learning", access: editor, class: ClassWrite, write: true, rebuilds: always, handle: s.resetLearning},
 
 		{method: get, path: "/api/v1/models/{id}/registry", access: viewer, class: ClassRead, strong: true, handle: s.getRegistry},
-		{method: post, path: "/api/v1/models/{id}/registry", access: admin, class: ClassWrite, write: true, hasState: largeBody, rebuilds: largeSettings, handle: s.setRegistry},
+		{method: post, path: "/api/v1/models/{id}/registry", access: admin, class: ClassWrite, write: true, rebuilds: largeSettings, handle: s.setRegistry},
 		{method: get, path: families, access: viewer, class: ClassRead, strong: true, handle: s.listFamilies},
 		{method: get, path: family, access: viewer, class: ClassRead, strong: true, handle: s.getFamily},
 

@@ -98,10 +98,10 @@ func (rq *request) run(ctx *fasthttp.RequestCtx) (panicked bool, err error) {
 // handleInTurn calls handle in one of the node's turns, if the request needs one.
 func (rq *request) handleInTurn() error {
 	switch rt := rq.route; {
-	case rt.hasState != nil && rt.hasState(rq):
-		return rq.inTurn(rq.server.stateTurns, (*request).handle)
 	case rt.serial:
 		return rq.inTurn(rq.server.serialTurns, (*request).handle)
+	case rt.hasState != nil && rt.hasState(rq), rt.configures() && largeBody(rq):
+		return rq.inTurn(rq.server.stateTurns, (*request).handle)
 	case rt.takesTurns():
 		return rq.inTurn(rq.server.turns, (*request).handle)
 	}

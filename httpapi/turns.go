@@ -52,7 +52,7 @@ func newReadTurns(memory int64) *turns {
 }
 
 func newStateTurns(memory int64) *turns {
-	return newTurns(max(1, memory/stateTurnMemory), 1, rejectStates, "others that send or read the state of a model")
+	return newTurns(max(1, memory/stateTurnMemory), 1, rejectStates, "others with a large body or the state of a model")
 }
 
 // newRebuildTurns returns turns for which no tenant waits for another.
@@ -164,6 +164,12 @@ func (rq *request) inTurn(t *turns, handle handler) error {
 // unless its line in the table says otherwise.
 func (rt *route) takesTurns() bool {
 	return rt.method == get && rt.access != public && rt.access != operator && rt.class != ClassScore && !rt.waits
+}
+
+// configures reports whether a route changes a tenant's models or settings. A large body of these is decoded
+// into many times its size, so it takes a turn for states.
+func (rt *route) configures() bool {
+	return rt.write && rt.access != operator && (rt.class == ClassWrite || rt.class == ClassAdmin)
 }
 
 // The values of route.hasState and route.rebuilds. A change of the status takes no turn, so a model can always be paused,

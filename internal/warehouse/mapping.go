@@ -59,6 +59,7 @@ func (m *Mapping) Check(p *decision.Problems, path string, kind Kind, implied bo
 		}
 		if len(f.columns) > maxFactors {
 			p.Addf(path+"."+f.name, "must have at most %d factors, got %d", maxFactors, len(f.columns))
+			continue
 		}
 		for _, name := range slices.Sorted(maps.Keys(f.columns)) {
 			p.Length(fmt.Sprintf("%s.%s.%.60s", path, f.name, name), f.columns[name], 1, maxColumnName)

@@ -39,8 +39,9 @@ groups:
           summary: "No node answers: there may be no scores"
           runbook: docs/runbook.md#praetorallnodesdown
 
+      # A leader with a full disk sends nothing, and still knows itself.
       - alert: PraetorNoLeader
-        expr: max by (job, namespace) (praetor_leader_known) == 0
+        expr: max by (job, namespace) (praetor_leader_known unless on (job, namespace, instance) praetor_disk_full == 1) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -48,7 +49,7 @@ groups:
           runbook: docs/runbook.md#praetornoleader
 
       - alert: PraetorNodeCutOff
-        expr: praetor_leader_known == 0 and on (job, namespace) max by (job, namespace) (praetor_leader_known) == 1
+        expr: praetor_leader_known == 0 and on (job, namespace) max by (job, namespace) (praetor_leader_known unless on (job, namespace, instance) praetor_disk_full == 1) == 1
         for: 1m
         labels: {severity: warning}
         annotations:

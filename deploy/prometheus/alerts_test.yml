@@ -47,6 +47,20 @@ tests:
               summary: "No node leads: scores go on, nothing is learned or changed"
               runbook: docs/runbook.md#praetornoleader
 
+  - name: a leader with a full disk does not put the blame on the healthy node
+    interval: 1m
+    input_series:
+      - series: 'praetor_leader_known{job="praetor", instance="n1"}'
+        values: '1x10'
+      - series: 'praetor_disk_full{job="praetor", instance="n1"}'
+        values: '1x10'
+      - series: 'praetor_leader_known{job="praetor", instance="n2"}'
+        values: '0x10'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*Leader|.*CutOff"})
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="PraetorNoLeader"}', value: 1}]
+
   - name: a node that takes no writes, unless another alert says why
     interval: 1m
     input_series:

@@ -103,7 +103,7 @@ func newFake(t *testing.T) *fakeEngine {
 		"DELETE /api/v1/tenants/acme": {204, ""},
 		"GET /api/v1/api-keys":        {200, page(keyJSON)},
 		"GET /api/v1/monitoring": {200, `{"data":[{"modelId":"model_1","modelKey":"cards","family":"cards","registryStatus":"champion","fault":{"index":7,"reason":"boom"},
-			"responses":300,"rate":0.1,"served":5000,"auc":0.71,"drifted":["income"],"alerts":1}]}`},
+			"responses":300,"rate":0.1,"served":5000,"joined":200,"auc":0.71,"drifted":["income"],"alerts":1}]}`},
 		"GET /api/v1/offers": {200, `{"from":"2026-01-14","to":"2026-01-20","total":{"responses":300,"positives":30,"rate":0.1},"previous":{"rate":null},"days":[],"decisionsLostAt":"2026-01-19T08:00:00Z",
 			"data":[{"offerId":"gold","name":"Gold card","categoryId":"cards","responses":300,"positives":30,"rate":0.1,"ciLower":0.07,"ciUpper":0.14,"previous":{"rate":null}}],
 			"pagination":{"total":3,"hasMore":true,"limit":1,"cursor":"1"}}`},
@@ -232,7 +232,7 @@ func TestCommands(t *testing.T) {
 		{"keys list", []string{"GET /api/v1/api-keys " + tenantKey}, []string{"key_1  ci    editor  prk_ab       2026-01-20 10:00  never"}},
 		{
 			"monitor", []string{"GET /api/v1/monitoring " + tenantKey},
-			[]string{"cards   cards  champion  300        0.1000  5000    0.7100  1       income, out of service: boom"},
+			[]string{"cards   cards  champion  300        0.1000  5000    200     0.7100  1       income, out of service: boom"},
 		},
 		{
 			"offers --days 14 --order worst", []string{"GET /api/v1/offers " + tenantKey},

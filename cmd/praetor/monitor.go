@@ -94,11 +94,11 @@ func (c *monitorCommand) Run(ctx limited, env *environment, engine *client.Clien
 			notes = append(notes, "out of service: "+m.Fault.Reason)
 		}
 		rows = append(rows, []string{
-			m.Family, m.ModelKey, string(m.RegistryStatus), strconv.FormatUint(m.Responses, 10), figure(m.Rate), strconv.FormatUint(m.Served, 10), figure(m.AUC),
-			strconv.Itoa(m.Alerts), strings.Join(notes, ", "),
+			m.Family, m.ModelKey, string(m.RegistryStatus), strconv.FormatUint(m.Responses, 10), figure(m.Rate), strconv.FormatUint(m.Served, 10),
+			strconv.FormatUint(m.Joined, 10), figure(m.AUC), strconv.Itoa(m.Alerts), strings.Join(notes, ", "),
 		})
 	}
-	return printTable(env.out, []string{"FAMILY", "MODEL", "REGISTRY", "RESPONSES", "RATE", "SCORES", "AUC", "ALERTS", "DRIFTED"}, rows)
+	return printTable(env.out, []string{"FAMILY", "MODEL", "REGISTRY", "RESPONSES", "RATE", "SCORES", "JOINED", "AUC", "ALERTS", "DRIFTED"}, rows)
 }
 
 type modelsMonitor struct {

@@ -243,3 +243,9 @@ func (n *Node) voters() (ids []string) {
 	}
 	return ids
 }
+
+// DiskReserve returns how many bytes the log leaves free on a directory's disk; 0: not known.
+func DiskReserve(dir string) uint64 {
+	size, _ := logstore.Space(dir)
+	return logstore.Reserve(size)
+}

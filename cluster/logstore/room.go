@@ -18,8 +18,11 @@ func CheckRoom(dir string, full bool) error {
 	return checkReserve(size, free, full)
 }
 
+// Reserve returns the room that the log leaves on a disk of a size.
+func Reserve(size uint64) uint64 { return min(size/10, maxReserve) }
+
 func checkReserve(size, free uint64, full bool) error {
-	reserve := min(size/10, maxReserve)
+	reserve := Reserve(size)
 	if full {
 		reserve += reserve / 4
 	}

@@ -56,6 +56,7 @@ func openLocal(config *Config, log zerolog.Logger) (*localState, error) {
 	}
 	options := history.DefaultOptions()
 	options.Logger, options.CustomersInMemory = log, config.CustomersInMemory
+	options.FitDisk(cluster.DiskReserve(config.Cluster.DataDir))
 	options.Limits = state.HistoryLimits(config.settings(""))
 	store, err := history.Open(filepath.Join(config.Cluster.DataDir, "history"), options)
 	if err != nil {

@@ -91,6 +91,14 @@ func DefaultOptions() Options {
 	}
 }
 
+// FitDisk gathers less in memory where a full disk has only so many bytes left for the history; 0: not known.
+// A snapshot writes all that is gathered, and a failed write ends the process.
+func (o *Options) FitDisk(reserve uint64) {
+	if reserve > 0 {
+		o.MemTableBytes = min(o.MemTableBytes, max(int64(reserve/4), 1<<20))
+	}
+}
+
 // Validate names every option that is out of range.
 func (o *Options) Validate() error {
 	var p decision.Problems

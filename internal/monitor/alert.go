@@ -156,6 +156,7 @@ func (l *Life) Alerts(model string, now decision.Time) []Alert {
 			a.Message += "; report the noes, or rank with score-offer-set and set learningConfig.reward.silence to negative: score and score-batch record no silence"
 		}
 	}
+	all = l.withStoppedYeses(all, model, today)
 	if now-l.DriftsAt <= driftsGoodFor*decision.Time(millisecondsADay) {
 		for i := range l.Drifts[:min(len(l.Drifts), alertsPerInputs)] {
 			d := &l.Drifts[i]

@@ -14,7 +14,7 @@ export const due = (alert: any): boolean => !alert.snoozedUntil;
 const plain: Record<string, (alert: any) => string> = {
   auc_low: (a) => `it ${a.value < 0.4 ? "gives higher scores to those who say no" : "hardly tells who says yes from who says no"} (AUC ${auc(a.value)}, 0.50 is chance)`,
   bandit_converged: (a) => `it has learned enough: ${/offer ".*"/.exec(a.message)?.[0] ?? "one offer"} is accepted most, or nearly so`,
-  one_class: (a) => a.message.startsWith("it has learned") ? a.message : `all ${num(a.value)} outcomes of the last 7 days are the same, so the yeses or the noes may get lost${/; .*/.exec(a.message)?.[0] ?? ""}`,
+  one_class: (a) => !a.message.startsWith("all ") ? a.message : `all ${num(a.value)} outcomes of the last 7 days are the same, so the yeses or the noes may get lost${/; .*/.exec(a.message)?.[0] ?? ""}`,
 };
 
 /** Rules about what a family is sent, not about how one of its models scores. */

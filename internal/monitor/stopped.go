@@ -5,23 +5,26 @@ import (
 	"slices"
 )
 
-// Yeses that stop break one_class long before a whole week has none.
+// Yeses that stop break one_class long before a whole week has none. The rule's texts do not say so: see Rule.
 const (
-	stoppedDays = 2  // whole days without a yes; a nightly file is one day behind
+	stoppedDays = 2  // whole days with noes alone; a nightly file is one day behind
 	leastMissed = 30 // yeses that the rate of the week before expects since then
 )
 
-// withStoppedYeses adds one_class if a model had yeses on every day of a week, and has only noes since.
+// withStoppedYeses adds one_class if a model had yeses on each day of a week that had outcomes, and has only noes since.
 // A weekend or a weekly file leaves days without a yes in that week too.
 func (l *Life) withStoppedYeses(all []Alert, model string, today Date) []Alert {
-	var last Date // with a yes
+	var last Date    // with a yes
+	var quiet []Date // after it and before today, with noes
 	for _, d := range l.Days {
 		if d.Positives > 0 {
-			last = d.Date
+			last, quiet = d.Date, quiet[:0]
+		} else if d.Responses > 0 && d.Date < today {
+			quiet = append(quiet, d.Date)
 		}
 	}
 	first := last - weekDays + 1
-	if last == 0 || today-last <= stoppedDays || l.Days[0].Date > first ||
+	if last == 0 || len(quiet) < stoppedDays || l.Days[0].Date > first ||
 		slices.ContainsFunc(l.Days, func(d *Day) bool { return d.Date >= first && d.Date < last && d.Responses > 0 && d.Positives == 0 }) ||
 		slices.ContainsFunc(all, func(a Alert) bool { return a.Name == RuleOneClass }) {
 		return all
@@ -32,7 +35,7 @@ func (l *Life) withStoppedYeses(all []Alert, model string, today Date) []Alert {
 		return all
 	}
 	return slices.Insert(all, 0, Alert{
-		ModelID: model, Rule: rule(RuleOneClass), Since: (last + stoppedDays + 1).Start(), Value: noes,
+		ModelID: model, Rule: rule(RuleOneClass), Since: (quiet[stoppedDays-1] + 1).Start(), Value: noes,
 		Message: fmt.Sprintf("no yes has come after %s: %.0f outcomes are all noes, where the week before would give %.0f yeses; check that the yeses arrive", last, noes, missed),
 	})
 }

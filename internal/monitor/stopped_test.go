@@ -24,6 +24,24 @@ func firstAlert(rng *rand.Rand, outcomes int, rate func(day int) float64) int {
 	return -1
 }
 
+// The shop is closed at weekends, and the yeses of a day come in the night.
+func TestAMondayWithoutItsFileIsNoAlert(t *testing.T) {
+	b := NewStore()
+	for _, monday := range []int{0, 7} {
+		week(b, monday, 5, Delta{Responses: 460, ResponsePositives: 60})
+	}
+	week(b, 14, 1, Delta{Responses: 400})
+	opens := func(day decision.Time) bool {
+		return slices.ContainsFunc(b.Life("t", "m").Alerts("m", noon+day*dayMs), func(a Alert) bool { return a.Name == RuleOneClass })
+	}
+	if opens(14) {
+		t.Error("the alert opens on Monday")
+	}
+	if week(b, 15, 2, Delta{Responses: 400}); !opens(16) {
+		t.Error("the alert does not open on Wednesday")
+	}
+}
+
 func TestYesesThatStopAgainstTruth(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	until := func(last int) func(int) float64 {

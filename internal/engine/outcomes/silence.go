@@ -239,6 +239,7 @@ const CountInterval = 100 * time.Millisecond
 
 // NotAfterAPause holds count back for a while after the node stood still. Its first writes then often end in
 // doubt, as its connections have timed out. A silence in doubt is not sent again, and may never count.
+// A count that waits a second for the log looks like a pause too; its silence then counts later.
 func NotAfterAPause(count func(context.Context, decision.Time)) func(context.Context, decision.Time) {
 	const pause, rest = 1000, 2000 // milliseconds
 	var last, from decision.Time

@@ -137,7 +137,7 @@ type ContextWinner struct {
 
 // WinnerDaysWarning names the days that put a winner in doubt.
 type WinnerDaysWarning struct {
-	Reason string      `json:"reason"` // DaysBehind, DaysFell or DaysCollapsed
+	Reason string      `json:"reason"` // DaysBehind, DaysFell, DaysCollapsed or DaysFaded
 	From   Date        `json:"from"`
 	To     Date        `json:"to"`     // included
 	Leader RatesOfDays `json:"leader"` // the winner
@@ -154,6 +154,9 @@ func (w *WinnerDaysWarning) String() string {
 	}
 	if w.Reason == DaysCollapsed {
 		found = fmt.Sprintf("variant %d has fallen from %.4f to %.4f, below the %.4f that variant %d had before", w.Leader.Number, w.Leader.OtherRate, w.Leader.Rate, w.Rival.OtherRate, w.Rival.Number)
+	}
+	if w.Reason == DaysFaded {
+		found = fmt.Sprintf("the lead of variant %d over variant %d has faded: %.4f against %.4f, and before %.4f against %.4f", w.Leader.Number, w.Rival.Number, w.Leader.Rate, w.Rival.Rate, w.Leader.OtherRate, w.Rival.OtherRate)
 	}
 	for factor, level := range w.Context {
 		found += fmt.Sprintf(", where %s is %v", factor, level)

@@ -33,12 +33,18 @@ type Rates struct {
 // Cost: O(days²) for each pair of a winner and a rival, of the days on which both were shown.
 func (p *Plan) CheckDays(trained *posterior.Trained, table *attribution.Table) *Doubt {
 	groups := table.Peers(p.Model == posterior.MAB)
-	d := clearestDoubt(p.duels(trained, groups), 1, daycheck.Pair.Check)
+	duels := p.duels(trained, groups)
+	d := clearestDoubt(duels, 1, daycheck.Pair.Check)
 	if d == nil && p.Model != posterior.MAB {
 		d = p.doubtOfALevel(trained, groups)
 	}
 	if d == nil {
 		d = p.collapse(trained.Verdict().Variant, groups)
+	}
+	if d == nil {
+		if d = clearestDoubt(duels, 1, daycheck.Pair.Faded); d != nil {
+			d.Reason = api.DaysFaded
+		}
 	}
 	return d
 }

@@ -175,6 +175,8 @@ func TestDaysOfWinnersAgainstTheTruth(t *testing.T) {
 		{name: "half lost", truth: better.from(7, 0.125), broken: true},
 		{name: "faded", truth: rates(0.2, 0.4).from(7, 0.1), broken: true},
 		{name: "faded, bandit", truth: rates(0.2, 0.4).from(7, 0.1), bandit: true, broken: true},
+		{name: "novelty", truth: rates(0.1, 0.22).from(5, 0.095), broken: true},
+		{name: "novelty, bandit", truth: rates(0.1, 0.22).from(5, 0.095), bandit: true, broken: true},
 		{name: "faded, cmab", truth: opposite.from(10, 0), cmab: true, broken: true},
 	} {
 		t.Run(m.name, func(t *testing.T) {

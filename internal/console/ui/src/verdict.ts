@@ -357,6 +357,12 @@ export const resultsOfOptimization = (id: string): string => `~v2/optimizations/
 export function doubtfulDays(o: any, results: any): { found: string; text: string } {
   const w = results.winner.days_warning, show = numeric(o) ? amount : pct, leader = named(results, w.leader.variant_number), rival = named(results, w.rival.variant_number);
   const when = w.from === w.to ? `on ${day(w.from)}` : `from ${day(w.from)} to ${day(w.to)}`, behind = w.reason === "leader_behind";
+  if (w.reason === "lead_faded") {
+    return {
+      found: `the lead of ${leader} has faded`,
+      text: `At first ${leader} had ${show(w.leader.other_rate)}, and ${rival} ${show(w.rival.other_rate)}. They had ${show(w.leader.rate)} and ${show(w.rival.rate)} ${when}, which shows no winner. Only a new test can compare them again.`,
+    };
+  }
   if (collapsed(results)) {
     return {
       found: `${leader} fell from ${show(w.leader.other_rate)} to ${show(w.leader.rate)} on ${day(w.from)}`,
@@ -400,8 +406,8 @@ function unrewarded(o: any, results: any): string {
   return Math.min(expected, rewards) >= missedRewards ? `No reward for visits after ${day(byDay[last].date)}` : "";
 }
 
-/** Whether the winner's rate has collapsed. No training changes that warning. */
-export const collapsed = (results: any): boolean => results?.winner?.days_warning?.reason === "leader_fell";
+/** Whether the winner's rate has collapsed, or its lead has faded. No training changes that warning. */
+export const collapsed = (results: any): boolean => ["leader_fell", "lead_faded"].includes(results?.winner?.days_warning?.reason);
 
 /** Whether the last training shows that some variants differ. */
 export const variantsDiffer = (results: any): boolean => apart(results.variants.filter((v: any) => v.expected_reward_mean != null)

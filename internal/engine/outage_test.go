@@ -281,3 +281,20 @@ func TestAnOutageJustBelowTheQuota(t *testing.T) {
 		t.Errorf("got %d silent decisions after that, want 1", n.count())
 	}
 }
+
+// Waiting decisions are in no quota.
+func TestATenantFarBeyondItsQuotaGetsNoDecisionsRemembered(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, func(c *Config) { c.MaxMemory, c.MemoryInterval = 1<<36, time.Hour })
+	m := n.model("m", decision.ContextualBandit)
+	remembered := func() bool {
+		before := n.Stats().Pending.Remembered
+		n.decide(m.ID, "C1", travel)
+		return n.Stats().Pending.Remembered > before
+	}
+	n.Machine.Shares.Account(n.tenant).Measured.Add(1 << 34)
+	noRoom(n, true)
+	until(t, n.ctx, func() bool { return !remembered() })
+	noRoom(n, false)
+	until(t, n.ctx, remembered)
+}

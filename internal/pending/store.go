@@ -96,6 +96,7 @@ type usage struct {
 	bytes  atomic.Int64
 	open   atomic.Int64 // chunks that were made for it and are not full
 	outage atomic.Bool  // of this tenant alone
+	barred atomic.Bool  // see Bar
 }
 
 // New returns an empty store.
@@ -171,12 +172,22 @@ func (s *Store) Remember(d *Decision) {
 	if d.Owner != 0 && u.owner.Load() == nil {
 		u.owner.Store(s.usage(d.Owner))
 	}
+	if u.barred.Load() {
+		s.passed.Add(1)
+		return
+	}
 	var flags byte
 	if s.outage.Load() || u.outage.Load() {
 		flags = flagOutage
 	}
 	s.remember(d, flags, 0)
 }
+
+// Bar says whether none of a tenant's new decisions is remembered.
+func (s *Store) Bar(tenant uint32, barred bool) { s.usage(tenant).barred.Store(barred) }
+
+// BytesOf returns the memory of a tenant's decisions, with those of its owner and that one's sandboxes.
+func (s *Store) BytesOf(tenant uint32) int64 { return s.account(tenant).bytes.Load() }
 
 func (s *Store) remember(d *Decision, flags byte, moved decision.Time) bool {
 	u := s.account(d.Tenant)

@@ -21,6 +21,7 @@ type Outages struct {
 	outcomes *Outcomes
 	last     pending.Moment     // of the last look; zero: the node does not decide yet
 	lasting  map[uint32]*outage // by the tenant's number, or pending.AllTenants
+	barred   map[uint32]bool    // see barLargeTenants
 }
 
 type outage struct {
@@ -51,6 +52,7 @@ func (w *Outages) Look(now pending.Moment, writes bool) {
 		for tenant := range refused {
 			w.note(tenant, now, true)
 		}
+		w.barLargeTenants()
 		for tenant := range w.lasting {
 			if tenant != pending.AllTenants && !refused[tenant] {
 				w.note(tenant, now, false)
@@ -60,6 +62,26 @@ func (w *Outages) Look(now pending.Moment, writes bool) {
 	if writes || serving || w.last.At != 0 {
 		w.last = now
 	}
+}
+
+// barShare: a tenant's decisions may exceed what its quota leaves by this part of the node's memory. Then no more
+// are remembered. They are in no quota, and would take the room of the others before a collection shows that.
+const barShare = 32
+
+func (w *Outages) barLargeTenants() {
+	s, barred := w.outcomes, map[uint32]bool{}
+	if margin := int64(s.Memory.Limit / barShare); margin > 0 {
+		for id, t := range s.Machine.Directory.Tenants() {
+			if s.pending.BytesOf(t.Ordinal) > s.Memory.Left(id)+margin {
+				barred[t.Ordinal] = true
+				s.pending.Bar(t.Ordinal, true)
+			}
+		}
+	}
+	for tenant := range w.barred {
+		s.pending.Bar(tenant, barred[tenant])
+	}
+	w.barred = barred
 }
 
 // note begins, continues or ends the outage of a tenant.

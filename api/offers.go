@@ -31,6 +31,8 @@ type OfferDoubts struct {
 	UncountedPositives uint64 `json:"uncountedPositives"`
 	// UncountedNegatives follow the answer to another offer of a page, and have no impression. The rate may be too high.
 	UncountedNegatives uint64 `json:"uncountedNegatives,omitempty"`
+	// UnjoinedPositives have no decisionId, so their rankings may count as silence too. The rate may be too low.
+	UnjoinedPositives uint64 `json:"unjoinedPositives,omitempty"`
 	// RepeatedImpressions seem to repeat one of their decision and offer. They count, so the rate may be too low.
 	RepeatedImpressions uint64 `json:"repeatedImpressions"`
 }

@@ -5156,7 +5156,7 @@ components:
       description: "days that put a winner in doubt, by all exposures so far; absent if there are none, and where the observations are in a warehouse. The leader is a winner of the last training. In a cmab the rates are those of the contexts in which it wins"
       required: [reason, from, to, leader, rival]
       properties:
-        reason: {type: string, enum: [leader_behind, rival_fell, leader_fell], description: "leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its rewards got lost, and the other days do not show that the leader is better. leader_fell: the rate of the winner of all contexts fell to less than half on the last days, and below what the rival had before; the rival is not shown to have fallen, and its rate is 0 if it had no exposures on these days"}
+        reason: {type: string, enum: [leader_behind, rival_fell, leader_fell, lead_faded], description: "lead_faded: the lead is clearly smaller on the last days, which alone show no winner. leader_behind: the leader is clearly behind on the last days. rival_fell: the rival's rate alone fell on these days, as if its rewards got lost, and the other days do not show that the leader is better. leader_fell: the rate of the winner of all contexts fell to less than half on the last days, and below what the rival had before; the rival is not shown to have fallen, and its rate is 0 if it had no exposures on these days"}
         from: {type: string, format: date}
         to: {type: string, format: date, description: included}
         context: {type: object, additionalProperties: true, description: "a context factor and its level, if the warning and its rates are of these visitors alone"}
@@ -6824,6 +6824,7 @@ components:
       required: [repeatedPositives, uncountedPositives, repeatedImpressions]
       properties:
         repeatedPositives: {type: integer, format: int64, description: "positives without a `decisionId` whose customer had said yes to the offer before; they count, so the rate may be too high"}
+        unjoinedPositives: {type: integer, format: int64, description: "yeses without a decisionId next to silence: their rankings may count as noes too, so the rate may be too low. Absent if 0"}
         uncountedNegatives: {type: integer, format: int64, description: "noes after the answer to another offer of a page, without an impression; the rate may be too high. Absent if 0"}
         uncountedPositives: {type: integer, format: int64, description: "yeses after a no, or a yes of the same type, to their decision, perhaps to another offer of a page; the rate may be too low"}
         repeatedImpressions: {type: integer, format: int64, description: "impressions that seem to repeat one of their decision and offer; they count, so the rate may be too low"}
@@ -6884,7 +6885,7 @@ components:
         decisionsLostAt:
           type: string
           format: date-time
-          description: the last time in the period at which a node lost its pending decisions, where silence is a negative. Their yeses from before then count without their silence, so rates can be too high
+          description: the last time in the period at which a node lost its pending decisions, or since which it has been away, where silence is a negative. Their yeses from before then count without their silence, so rates can be too high
         channels:
           type: array
           description: "with details=true: the outcomes of all offers in the 20 largest channels of the period, the largest first"

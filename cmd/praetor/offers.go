@@ -32,12 +32,15 @@ func (c *offersCommand) Run(ctx limited, env *environment, engine *client.Client
 	if n := r.Total.Awaited; n > 0 {
 		fmt.Fprintf(env.out, "Positives take time: the rates leave out %d contacts, whose positives are still to come.\n\n", n)
 	}
-	if d := r.Total.Doubts; d != nil {
+	if d := r.Total.Doubts; d != nil && d.UnjoinedPositives > 0 {
+		fmt.Fprintf(env.out, "warning: %d positives have no decisionId. Their rankings count as refusals too, for rates and for models; send the decisionId\n\n", d.UnjoinedPositives)
+	}
+	if d := r.Total.Doubts; d != nil && *d != (api.OfferDoubts{UnjoinedPositives: d.UnjoinedPositives}) {
 		fmt.Fprintf(env.out, "warning: %d positives without a decisionId may count twice, %d negatives and %d positives are not counted, %d impressions seem repeated\n\n",
 			d.RepeatedPositives, d.UncountedNegatives, d.UncountedPositives, d.RepeatedImpressions)
 	}
 	if r.DecisionsLostAt != 0 {
-		fmt.Fprintf(env.out, "warning: a node lost its pending decisions at %s. Their positives count without their silence, so the rates of that day can be too high\n\n", r.DecisionsLostAt)
+		fmt.Fprintf(env.out, "warning: a node lost its pending decisions at %s, or has been away since. Their positives count without their silence, so the rates of that day can be too high\n\n", r.DecisionsLostAt)
 	}
 	var rows [][]string
 	for _, o := range r.Data {

@@ -99,7 +99,7 @@ const (
 // brings a kind of command, or a field of one, raises it, and tags the field with it, in
 // a new kind one that is always set: `since:"4"`. The log refuses what needs the new level
 // until every member has such a build.
-const Level = 27
+const Level = 28
 
 // LevelUncount is the level from which the interactions of an erased customer are not counted.
 const LevelUncount = 7
@@ -128,7 +128,7 @@ const LevelOpenSilence = 14
 
 // LevelMoves is the level of builds between which tenants move. It rises with what a tenant may
 // bring along: an older node would drop that.
-const LevelMoves = 27
+const LevelMoves = 28
 
 // LevelOfferNumbers is the level from which a contextual bandit samples an offer's numbers at every outcome.
 const LevelOfferNumbers = 15

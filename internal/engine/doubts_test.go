@@ -3,11 +3,13 @@ package engine
 import (
 	"fmt"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/praetor-engine/praetor/api"
 	"github.com/praetor-engine/praetor/internal/decision"
 	"github.com/praetor-engine/praetor/internal/engine/core"
+	"github.com/praetor-engine/praetor/internal/learn"
 	"github.com/praetor-engine/praetor/internal/machine"
 	"github.com/praetor-engine/praetor/internal/offers"
 )
@@ -97,6 +99,43 @@ func TestTheRateOfAnOfferIsTrueOrInDoubt(t *testing.T) {
 		again, err := start(t, s.dir, quick).Monitoring.Offers(s.tenant, offers.Query{Days: 7, Order: offers.ByName}, core.Page{Limit: 10}, now())
 		if err != nil || !reflect.DeepEqual(again.Report.Total.Doubts, r.Report.Total.Doubts) {
 			t.Errorf("%s: got %+v, %v after a restart, want %+v", c.name, again.Report.Total.Doubts, err, r.Report.Total.Doubts)
+		}
+	}
+}
+
+// 100 customers get offer a, and 30 buy it in a system that has no decision ids.
+func TestYesesWithoutTheirDecisionAreNamed(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		ago  decision.Time // of the purchases
+		want uint64
+	}{"of the rankings": {0, 30}, "of a history": {3 * day, 0}} {
+		s := newShop(fresh(t, quick))
+		ids := s.visits(100)
+		s.report(ids[99:], "accept", "a")
+		s.Outcomes.RecordSilence(s.ctx, now()+2*oneHour)
+		var bought []machine.OutcomeInput
+		for i := range 30 {
+			o := outcome("accept", fmt.Sprint("c", i), "a")
+			o.At = int64(now() - c.ago)
+			bought = append(bought, o)
+		}
+		s.record(bought...)
+		var got uint64
+		if d := s.offersTotal().Doubts; d != nil {
+			got = d.UnjoinedPositives
+		}
+		if got != c.want {
+			t.Errorf("%s: got %d unjoined yeses in the figures, want %d", name, got, c.want)
+		}
+		src := s.source(must(s.Registry.Model(s.tenant, s.learner)), now()+3*oneHour)
+		if err := src.Scan(s.ctx, func(*learn.Example) error { return nil }); err != nil {
+			t.Fatal(err)
+		}
+		var metrics learn.Metrics
+		src.Describe(&metrics)
+		if warnings := strings.Join(metrics.Warnings, "\n"); strings.Contains(warnings, "yeses have no decisionId") != (c.want > 0) {
+			t.Errorf("%s: got the warnings %q", name, warnings)
 		}
 	}
 }

@@ -14,12 +14,19 @@ import (
 // order: offer, category, channel, and the days, each as the distance to the one before
 // and its counts. In groupedVersion the grouped days follow the days of each series: the
 // date, a bit for each group that has outcomes, the counts of these, with hasDoubts the doubts,
-// with hasTiming the timing, with hasSilent the silences, with hasNeutral the neutral answers, and with hasNoes the uncounted noes.
+// with hasTiming the timing, with hasSilent the silences, with hasNeutral the neutral answers, with hasNoes the uncounted noes, and with hasUnjoined the yeses without a decision id.
 // It is written only where there are groups, so that older builds read the store below Level.
 const version, groupedVersion = 1, 2
 
 // The bits after those of the groups.
-const hasDoubts, hasTiming, hasSilent, hasNeutral, hasNoes = 1 << groupCount, 2 << groupCount, 4 << groupCount, 8 << groupCount, 16 << groupCount
+const (
+	hasDoubts = 1 << (groupCount + iota)
+	hasTiming
+	hasSilent
+	hasNeutral
+	hasNoes
+	hasUnjoined
+)
 
 // The encoded sizes of the smallest of each.
 const (
@@ -111,6 +118,9 @@ func (s *series) appendGroups(b []byte) []byte {
 		if d.doubts.uncountedNegatives > 0 {
 			used |= hasNoes
 		}
+		if d.doubts.unjoined > 0 {
+			used |= hasUnjoined
+		}
 		if d.doubts.some() {
 			used |= hasDoubts
 		}
@@ -137,6 +147,9 @@ func (s *series) appendGroups(b []byte) []byte {
 		}
 		if used&hasNoes != 0 {
 			b = wire.AppendUvarint(b, uint64(d.doubts.uncountedNegatives))
+		}
+		if used&hasUnjoined != 0 {
+			b = wire.AppendUvarint(b, uint64(d.doubts.unjoined))
 		}
 	}
 	return b
@@ -231,6 +244,9 @@ func (t *tenant) readGroups(r *wire.Reader, one *series) {
 		}
 		if used&hasNoes != 0 {
 			d.doubts.uncountedNegatives = uint32(r.Uvarint())
+		}
+		if used&hasUnjoined != 0 {
+			d.doubts.unjoined = uint32(r.Uvarint())
 		}
 		one.grouped = append(one.grouped, d)
 		t.sum += d.sum(one.hash)

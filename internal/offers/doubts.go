@@ -1,6 +1,8 @@
 package offers
 
 import (
+	"cmp"
+	"math"
 	"slices"
 
 	"github.com/praetor-engine/praetor/api"
@@ -29,6 +31,9 @@ const levelOwnIDs = 24
 // levelFurtherNoes is the level from which the noes that no rate has are counted.
 const levelFurtherNoes = 27
 
+// levelUnjoined is the level from which the yeses without a decision id are counted.
+const levelUnjoined = 28
+
 // repeatTime stands for the age of a decision whose id has no time, in milliseconds.
 const repeatTime = 60_000
 
@@ -48,10 +53,12 @@ func follows(o *decision.Outcome, outcomeType string) bool {
 }
 
 // doubts are api.OfferDoubts of one day, its silences and its neutral answers. Offers that differ in these are hard to compare.
-type doubts struct{ repeatedPositives, uncountedPositives, repeatedImpressions, silent, neutral, uncountedNegatives uint32 }
+type doubts struct{ repeatedPositives, uncountedPositives, repeatedImpressions, silent, neutral, uncountedNegatives, unjoined uint32 }
 
-// some reports whether there are api.OfferDoubts.
-func (d doubts) some() bool { return d != doubts{silent: d.silent, neutral: d.neutral} }
+// some reports whether there are api.OfferDoubts. Unjoined yeses are one only next to silence.
+func (d doubts) some() bool {
+	return d != doubts{silent: d.silent, neutral: d.neutral, unjoined: d.unjoined}
+}
 
 func doubtsOf(o *decision.Outcome, impression bool, level uint8) (d doubts) {
 	positive, again := o.Class == decision.Positive, follows(o, o.Type)
@@ -63,6 +70,9 @@ func doubtsOf(o *decision.Outcome, impression bool, level uint8) (d doubts) {
 	}
 	if positive && o.DecisionID == "" && o.Before.Positives > 0 {
 		d.repeatedPositives = 1
+	}
+	if level >= levelUnjoined && positive && o.DecisionID == "" {
+		d.unjoined = 1
 	}
 	if positive && (again || followsNoes(o, level)) && !furtherYes(o, level) {
 		d.uncountedPositives = 1
@@ -88,7 +98,7 @@ func metSinceDecision(o *decision.Outcome, level uint8) bool {
 
 func (d doubts) plus(o doubts) doubts {
 	return doubts{d.repeatedPositives + o.repeatedPositives, d.uncountedPositives + o.uncountedPositives, d.repeatedImpressions + o.repeatedImpressions, d.silent + o.silent, d.neutral + o.neutral,
-		d.uncountedNegatives + o.uncountedNegatives}
+		d.uncountedNegatives + o.uncountedNegatives, d.unjoined + o.unjoined}
 }
 
 // minus takes away what there is of o.
@@ -97,6 +107,7 @@ func (d doubts) minus(o doubts) doubts {
 	d.uncountedPositives -= min(d.uncountedPositives, o.uncountedPositives)
 	d.repeatedImpressions -= min(d.repeatedImpressions, o.repeatedImpressions)
 	d.uncountedNegatives -= min(d.uncountedNegatives, o.uncountedNegatives)
+	d.unjoined -= min(d.unjoined, o.unjoined)
 	d.silent -= min(d.silent, o.silent)
 	d.neutral -= min(d.neutral, o.neutral)
 	return d
@@ -110,7 +121,7 @@ func (d doubts) append(b []byte) []byte {
 }
 
 func readDoubts(r *wire.Reader) doubts {
-	return doubts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint()), 0, 0, 0}
+	return doubts{uint32(r.Uvarint()), uint32(r.Uvarint()), uint32(r.Uvarint()), 0, 0, 0, 0}
 }
 
 // mixDoubts is the part of a day's doubts in the digest.
@@ -118,11 +129,12 @@ func (d *groupedDay) mixDoubts(place uint64) uint64 {
 	if d.doubts == (doubts{}) {
 		return 0
 	}
-	return mix(^place+uint64(d.doubts.silent)<<32+uint64(d.doubts.neutral)+uint64(d.doubts.uncountedNegatives)<<20, d.date, d.doubts.repeatedPositives, d.doubts.uncountedPositives, d.doubts.repeatedImpressions)
+	return mix(^place+uint64(d.doubts.silent)<<32+uint64(d.doubts.neutral)+uint64(d.doubts.uncountedNegatives)<<20+uint64(d.doubts.unjoined)<<44, d.date, d.doubts.repeatedPositives, d.doubts.uncountedPositives, d.doubts.repeatedImpressions)
 }
 
 func (f *Figures) doubt(d doubts) {
 	f.Neutral += uint64(d.neutral)
+	f.unjoined += uint64(d.unjoined)
 	if f.Silent += uint64(d.silent); !d.some() {
 		return
 	}
@@ -133,4 +145,26 @@ func (f *Figures) doubt(d doubts) {
 	f.Doubts.UncountedPositives += uint64(d.uncountedPositives)
 	f.Doubts.UncountedNegatives += uint64(d.uncountedNegatives)
 	f.Doubts.RepeatedImpressions += uint64(d.repeatedImpressions)
+}
+
+// doubtUnjoined adds the yeses without a decision id: their rankings may have ended as silence too.
+func (f *Figures) doubtUnjoined() {
+	if n := min(f.unjoined, f.Silent); n > 0 {
+		f.Doubts = cmp.Or(f.Doubts, &api.OfferDoubts{})
+		f.Doubts.UnjoinedPositives = n
+	}
+}
+
+// firstSilence returns the first day from one on with a silence in some series. Earlier yeses are of a history.
+func firstSilence(all []*series, from decision.Date) decision.Date {
+	first := decision.Date(math.MaxInt32)
+	for _, one := range all {
+		i, _ := one.groupedFrom(from)
+		for ; i < len(one.grouped) && one.grouped[i].date < first; i++ {
+			if one.grouped[i].doubts.silent > 0 {
+				first = one.grouped[i].date
+			}
+		}
+	}
+	return first
 }

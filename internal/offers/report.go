@@ -29,13 +29,15 @@ type Figures struct {
 	// Doubts is nil where no outcome puts the rate in doubt.
 	Doubts *api.OfferDoubts `json:"doubts,omitempty"`
 
-	sum tally
+	sum      tally
+	unjoined uint64 // yeses without a decision id, since there is silence
 }
 
 // finish computes the figures from their sum.
 func (f *Figures) finish(designEffect float64) {
 	f.Impressions, f.Responses, f.Positives, f.Contacts = f.sum.impressions, f.sum.responses, f.sum.positives, f.sum.contacts()
 	f.Awaited = f.sum.waits()
+	f.doubtUnjoined()
 	yeses, n, margin := float64(f.Positives), float64(f.Contacts-f.Awaited), awaitedError*float64(f.Awaited)
 	if n > 0 {
 		rate := yeses / n
@@ -219,20 +221,25 @@ func (r *Report) tally(one *series, d day) tally {
 // unless that is nil.
 func (r *Report) finish(all []*series, now, previous *Figures, days []groups) {
 	var ofNow, ofPrevious groups
+	silentFrom := firstSilence(all, r.From-decision.Date(len(r.Days)))
 	for _, one := range all {
 		first, _ := one.groupedFrom(r.From - decision.Date(len(r.Days)))
 		for _, d := range one.grouped[first:] {
+			doubts := d.doubts
+			if d.date < silentFrom-1 { // a silence is dated at the end of its window
+				doubts.unjoined = 0
+			}
 			switch {
 			case d.date > r.To:
 			case d.date < r.From:
 				ofPrevious.add(d, r.previousBases.of(one, d.date))
-				previous.doubt(d.doubts)
+				previous.doubt(doubts)
 			default:
-				now.doubt(d.doubts)
+				now.doubt(doubts)
 				basis := r.bases.of(one, d.date)
 				if ofNow.add(d, basis); days != nil {
 					days[r.To-d.date].add(d, basis)
-					r.Days[r.To-d.date].doubt(d.doubts)
+					r.Days[r.To-d.date].doubt(doubts)
 				}
 			}
 		}

@@ -430,7 +430,7 @@ test("an offer does not win because a better one repeats its impressions", () =>
 });
 
 test("an offer does not win by yeses that may count twice, or not at all", () => {
-  for (const [id, doubt, part] of [["A", "uncountedPositives", 2], ["B", "repeatedPositives", 0.5], ["B", "uncountedNegatives", 10]]) {
+  for (const [id, doubt, part] of [["A", "uncountedPositives", 2], ["B", "repeatedPositives", 0.5], ["B", "uncountedNegatives", 10], ["A", "unjoinedPositives", 4]]) {
     const report = tenant(generator(18), (id) => ({ web: [400, { A: 0.11, B: 0.16, C: 0.05 }[id]] })), all = report(7), offer = all.data.find((o) => o.offerId === id);
     offer.doubts = { [doubt]: offer.positives / 50 };
     assert.equal(leader(all, report(2)).winner.offerId, "B");

@@ -55,6 +55,7 @@ type Source struct {
 	dropped                  atomic.Pointer[learn.Dropped]
 	unrecorded               atomic.Pointer[unrecorded]
 	contacts                 atomic.Pointer[contacts]
+	idless                   atomic.Pointer[idless]
 }
 
 // Describe adds to a training's metrics how its rows were held out, and what the last scan left out.
@@ -64,6 +65,7 @@ func (s *Source) Describe(m *learn.Metrics) {
 		m.Warnings = append(m.Warnings, fmt.Sprintf("the training has %d reported answers to decisions, and no decisions without an answer: "+
 			`unless you report every refusal, its rates are too high; set learningConfig.reward.silence to "negative", and train again when the reward window of newer decisions is over`, n))
 	}
+	m.Warnings = append(m.Warnings, s.idless.Load().warnings(s.Spec)...)
 	if u := s.unrecorded.Load(); u != nil {
 		m.Warnings = append(m.Warnings, u.warnings...)
 	}
@@ -125,7 +127,9 @@ func (s *Source) scanPart(ctx context.Context, part learn.TablePart, f func(*lea
 	scan := func(f func(*decision.Outcome) error) error {
 		var unjoined, ignoredSilence, answers int64
 		var contacts contacts
+		var idless idless
 		defer func() {
+			s.idless.Store(&idless)
 			s.contacts.Store(&contacts)
 			s.unjoined.Store(unjoined)
 			s.ignoredSilence.Store(ignoredSilence)
@@ -149,6 +153,7 @@ func (s *Source) scanPart(ctx context.Context, part learn.TablePart, f func(*lea
 					answers++
 				}
 			}
+			idless.count(o, o.Class == decision.Positive)
 			contacts.count(o, impression(o.Type))
 			pasts.Correct(o)
 			return f(o)

@@ -56,10 +56,10 @@ func (s *Monitoring) Offers(tenant string, q offers.Query, page core.Page, now d
 	return r, nil
 }
 
-// lastLoss returns when a node last lost decisions whose silence would have counted, from a day on.
+// lastLoss returns when a node last lost decisions whose silence would have counted, from a day on. A node that is away may have.
 func (s *Monitoring) lastLoss(tenant string, from decision.Date, now decision.Time) (at decision.Time) {
 	d := &s.Machine.Directory
-	for _, l := range loss.AsOf(machine.Part[*loss.List](d).Of(tenant), now) {
+	for _, l := range loss.AsOf(append(machine.Part[*loss.List](d).Of(tenant), s.Absent()...), now) {
 		if l.Outage == 0 && decision.DateOf(l.Through+loss.Lag) >= from {
 			at = max(at, l.Through)
 		}

@@ -284,7 +284,7 @@ export function merit(offer: Count, expectedShare: number): number {
 }
 
 export interface Offer extends Periods { offerId: string; categoryId?: string; days?: Count[]; silent?: number; neutral?: number; doubts?: Doubts }
-export interface Doubts { repeatedPositives: number; uncountedPositives: number; uncountedNegatives?: number; repeatedImpressions: number }
+export interface Doubts { repeatedPositives: number; uncountedPositives: number; uncountedNegatives?: number; unjoinedPositives?: number; repeatedImpressions: number }
 /** The answers of a week. Days come newest first; `data` has the first hundred offers; `ofChannels` the reports of single channels. */
 export interface Week<T extends Offer> {
   total: Count; previous: Count; days: Count[]; channels?: Channel[]; previousChannels?: Channel[]; data: T[]; pagination: { total: number; hasMore: boolean };
@@ -513,6 +513,7 @@ export function leader<T extends Offer>(all: Week<T>, last: Week<Offer>, turn?: 
   // Doubts and outages move an offer's share by some factor. All offers may have them, so the winner's are taken out as well.
   const corrections = [
     (o: T) => contacts(o) / Math.max(1, Math.min(o.responses, contacts(o)), contacts(o) - (o.doubts?.repeatedImpressions ?? 0)),
+    (o: T) => contacts(o) / Math.max(1, o.positives, contacts(o) - (o.doubts?.unjoinedPositives ?? 0)),
     (o: T) => contacts(o) / Math.max(1, contacts(o) - outage(o)),
     (o: T) => contacts(o) / Math.max(1, contacts(o) + deferred(o) + (o.doubts?.uncountedNegatives ?? 0)),
     (o: T) => (10 + o.positives + (o.doubts?.uncountedPositives ?? 0)) / (10 + o.positives), // ten more, as in merit

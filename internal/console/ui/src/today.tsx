@@ -286,6 +286,7 @@ function remark(o: Offer, all: Offers, mean: number, falls: Fall[]): string {
   const d = o.doubts, n = contacts(o);
   if (o.positives / (n + deferred(o)) < o.ciLower && deferred(o)) return `may be too high: ${num(deferred(o))} more customers said neither yes nor no`;
   if (d?.uncountedNegatives && o.positives / (n + d.uncountedNegatives) < o.ciLower) return `may be too high: ${num(d.uncountedNegatives)} noes on pages are not counted; have an impression sent for each offer`;
+  if (d?.unjoinedPositives && o.positives / (n - d.unjoinedPositives) > o.ciUpper) return `may be too low: ${num(d.unjoinedPositives)} yeses have no decision id, and count as noes too; have it sent`;
   if (d && (o.positives - d.repeatedPositives) / n < o.ciLower) return "may be too high: yeses without a decision id repeat";
   if (d && (o.positives + d.uncountedPositives) / (n - d.repeatedImpressions) > o.ciUpper) return d.uncountedPositives * n > d.repeatedImpressions * o.positives ? "may be too low: yeses after another answer are not counted" : "may be too low: impressions repeat";
   if (crowdedOut(o)) return "unsure: a few customers, or a robot, have many of its contacts";

@@ -2,6 +2,7 @@ package scoring
 
 import (
 	"math"
+	"slices"
 	"sync"
 
 	"github.com/praetor-engine/praetor/api"
@@ -17,6 +18,9 @@ type (
 // ShadowBins is how many equal parts of [0, 1] a histogram of scores has.
 const ShadowBins = 20
 
+// lowBins is into how many parts the PSI divides the first bin, each half as wide as the one above. Scores of clicks are all there.
+const lowBins = 10
+
 // ShadowStats are the scores of one experiment's models on this node.
 type ShadowStats struct {
 	mu     sync.Mutex
@@ -28,6 +32,7 @@ type scoreDistribution struct {
 	n                 uint64
 	mean, m2          float64 // B. P. Welford's running moments
 	bins              [ShadowBins]uint64
+	low               [lowBins]uint64
 	paired            uint64 // with a score of the champion
 	diffSum, diffAbsS float64
 }
@@ -73,7 +78,11 @@ func (d *scoreDistribution) add(score float64) {
 	delta := score - d.mean
 	d.mean += delta / float64(d.n)
 	d.m2 += delta * (score - d.mean)
-	d.bins[min(max(int(score*ShadowBins), 0), ShadowBins-1)]++
+	bin := min(max(int(score*ShadowBins), 0), ShadowBins-1)
+	if d.bins[bin]++; bin == 0 {
+		_, exponent := math.Frexp(max(score*ShadowBins, 1.0/(1<<lowBins)))
+		d.low[-exponent]++
+	}
 }
 
 // psi is Σ (p − q)·ln(p/q) over the bins of two histograms, each count with a half
@@ -82,11 +91,10 @@ func (d *scoreDistribution) psi(base *scoreDistribution) (sum float64) {
 	if d.n == 0 || base.n == 0 {
 		return 0
 	}
-	share := func(d *scoreDistribution, i int) float64 {
-		return (float64(d.bins[i]) + 0.5) / (float64(d.n) + 0.5*ShadowBins)
-	}
-	for i := range d.bins {
-		p, q := share(d, i), share(base, i)
+	own, other := slices.Concat(d.low[:], d.bins[1:]), slices.Concat(base.low[:], base.bins[1:])
+	halves := 0.5 * float64(len(own))
+	for i := range own {
+		p, q := (float64(own[i])+0.5)/(float64(d.n)+halves), (float64(other[i])+0.5)/(float64(base.n)+halves)
 		sum += (p - q) * math.Log(p/q)
 	}
 	return sum

@@ -435,6 +435,9 @@ func (l *loader) shown(d *evaluate.Decision) string {
 	chosen := d.Candidates[d.Choice].OfferID
 	var first *outcome
 	for x := range l.outcomesOf(d) {
+		if x.kind == "not_presented" {
+			continue
+		}
 		if x.offer == chosen || x.offer == "" {
 			return chosen
 		}

@@ -314,7 +314,7 @@ func TestDecisionsThatAreLeftOutAreNotBare(t *testing.T) {
 func TestAnOverriddenDecisionHasTheRewardOfItsReplacement(t *testing.T) {
 	for accepted, want := range map[string]float64{"b": 1, "c": 0} {
 		all, log := load(t, write(t, choose("1", 1), respond(1, "1", "c", "impression", decision.Neutral, 3), respond(2, "1", "b", "impression", decision.Neutral, 2),
-			respond(3, "1", accepted, "accept", decision.Positive, 4)), Options{})
+			respond(3, "1", accepted, "accept", decision.Positive, 4), respond(4, "1", "a", "not_presented", decision.Neutral, 2)), Options{})
 		if d, ok := all["1"]; !ok || d.Reward != want || d.Choice != 0 || log.Overridden != 1 {
 			t.Errorf("%s is accepted: got %+v and %+v, want the choice with a reward of %v", accepted, d, log, want)
 		}

@@ -346,3 +346,28 @@ func TestLoggingAllocatesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestASmallerSampleKeepsTheOutcomesOfEarlierDecisions(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, quick)
+	m := n.model("m", decision.EpsilonGreedy)
+	of := catalogue.DecisionLogOf{ModelID: m.ID}
+	n.log(of, true, 100)
+	const count = 50
+	for i := range count {
+		n.rankLogged(m.ID, fmt.Sprint("d", i), "c", nil, offersNamed(2))
+	}
+	n.log(of, true, 20)
+	n.log(of, true, 10)
+	for i := range count {
+		o := outcome("click", "c", "o1")
+		o.DecisionID = fmt.Sprint("d", i)
+		n.record(o)
+	}
+	if decisions, outcomes := n.logged(); len(decisions) != count || len(outcomes) != count {
+		t.Errorf("got %d decisions and %d outcomes, want %d of each", len(decisions), len(outcomes), count)
+	}
+	if got := n.Machine.Directory.OutcomesLogged(n.tenant).PercentAt(time.Now().Add(9 * 24 * time.Hour)); got != 10 {
+		t.Errorf("after nine days: got %v %%, want 10", got)
+	}
+}

@@ -2,6 +2,7 @@ package logsetting
 
 import (
 	"slices"
+	"time"
 
 	"github.com/praetor-engine/praetor/internal/catalogue"
 	"github.com/praetor-engine/praetor/internal/decisionlog"
@@ -20,8 +21,30 @@ type familyKey struct{ tenant, family string }
 
 // Outcomes says how the outcomes of a tenant are logged.
 type Outcomes struct {
-	Percent float64
 	Formats []decisionlog.Format
+
+	percent float64
+	// A larger sample from before holds until its decisions have their outcomes. That is no replicated state.
+	earlier float64
+	until   time.Time
+}
+
+// lingerTime is longer than any reward window.
+const lingerTime = 8 * 24 * time.Hour
+
+// PercentAt returns the sample of outcomes at a time.
+func (o *Outcomes) PercentAt(now time.Time) float64 {
+	if now.Before(o.until) {
+		return max(o.percent, o.earlier)
+	}
+	return o.percent
+}
+
+// follow keeps the sample of the settings before, if that was larger.
+func (o *Outcomes) follow(before *Outcomes, now time.Time) {
+	if o.earlier, o.until = before.earlier, before.until; before.percent > o.percent {
+		o.earlier, o.until = before.PercentAt(now), now.Add(lingerTime)
+	}
 }
 
 // setting is one setting; that of what is not logged says so, as it hides its
@@ -31,8 +54,8 @@ type setting struct {
 	scoring.LogSetting
 }
 
-// NewTable returns the settings as the catalogue has them.
-func NewTable(c *catalogue.Catalogue) *Table {
+// NewTable returns the settings as the catalogue has them. before is the table that it replaces.
+func NewTable(c *catalogue.Catalogue, before *Table) *Table {
 	t := &Table{models: map[string]*setting{}, families: map[familyKey]*setting{}, outcomes: map[string]*Outcomes{}}
 	c.EachDecisionLog(func(tenant string, of catalogue.DecisionLogOf, d catalogue.DecisionLog) {
 		s := &setting{d.Enabled, scoring.LogSetting{Features: d.Features, Percent: d.SamplePct, Format: decisionlog.Format(d.Format)}}
@@ -48,6 +71,11 @@ func NewTable(c *catalogue.Catalogue) *Table {
 	if len(t.outcomes) == 0 {
 		return nil
 	}
+	for tenant, o := range t.outcomes {
+		if was := before.Outcomes(tenant); was != nil {
+			o.follow(was, time.Now())
+		}
+	}
 	return t
 }
 
@@ -60,7 +88,7 @@ func (t *Table) widen(tenant string, s *setting) {
 		all = &Outcomes{}
 		t.outcomes[tenant] = all
 	}
-	all.Percent = max(all.Percent, s.Percent)
+	all.percent = max(all.percent, s.Percent)
 	if !slices.Contains(all.Formats, s.Format) {
 		all.Formats = append(all.Formats, s.Format)
 	}

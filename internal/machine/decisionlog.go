@@ -36,7 +36,7 @@ func viewDecisionLog(m *Machine, tenant, id string) (string, any) {
 
 // refreshDecisionLogs publishes the settings as the catalogue has them.
 func (m *Machine) refreshDecisionLogs() {
-	m.Directory.decisionLogs.Store(logsetting.NewTable(m.Catalogue))
+	m.Directory.decisionLogs.Store(logsetting.NewTable(m.Catalogue, m.Directory.decisionLogs.Load()))
 }
 
 // OutcomesLogged returns how a tenant's outcomes are logged, nil when they are not.

@@ -2,6 +2,7 @@ package outcomes
 
 import (
 	"slices"
+	"time"
 
 	"github.com/praetor-engine/praetor/internal/decisionlog"
 	"github.com/praetor-engine/praetor/internal/machine"
@@ -17,9 +18,10 @@ func (s *Outcomes) logOutcomes(tenant string, outcomes []machine.OutcomeInput, r
 		return
 	}
 	var record []byte
+	percent := setting.PercentAt(time.Now())
 	for i := range outcomes {
 		r := &results[i]
-		if r.Err != nil || slices.Contains(gone, i) || outcomes[i].DecisionID == "" || !decisionlog.Sampled(outcomes[i].DecisionID, setting.Percent) {
+		if r.Err != nil || slices.Contains(gone, i) || outcomes[i].DecisionID == "" || !decisionlog.Sampled(outcomes[i].DecisionID, percent) {
 			continue
 		}
 		o := outcomes[i].Outcome

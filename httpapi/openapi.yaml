@@ -5750,7 +5750,7 @@ components:
       description: |
         Features by name: numbers, texts (at most 4096 characters) and booleans; nested objects are addressed with dots, at most 8
         deep with this one; arrays of strings are sets; null is missing. At most 500 fields, names of at most 255 characters. A name that is there
-        twice, also by dots, is refused.
+        twice, also by dots, is refused. No model learns a field with "=" in its name.
       additionalProperties: true
       examples: [{credit_score: 760, income: 95000, segment: Gold, address: {city: Bern}, interests: [travel, music]}]
     ModelType: {type: string, enum: [scorecard, bayesian, logistic_regression, gradient_boosted, thompson_bandit, epsilon_greedy, neural_cf, online_learner, external_endpoint, contextual_bandit]}

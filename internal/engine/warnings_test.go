@@ -88,3 +88,18 @@ func TestTrainingAfterSilenceIsSwitchedOn(t *testing.T) {
 	f(10, 200, "left out 76 answers")
 	f(1, 600, "")
 }
+
+func TestATrainingNamesAttributesThatItCannotLearn(t *testing.T) {
+	t.Parallel()
+	n := fresh(t, quick)
+	all := mixed(300)
+	for i := range all {
+		all[i].Attributes = append(number("age>=65", float64(i%2)), all[i].Attributes...)
+	}
+	n.record(all...)
+	for kind, want := range map[decision.ModelType]bool{decision.Bayesian: true, decision.ThompsonBandit: false} {
+		if got := strings.Join(n.train(n.model(string(kind), kind).ID).Metrics.Warnings, "\n"); strings.Contains(got, `["age>=65"]`) != want {
+			t.Errorf("%s: got the warnings %q, want one of the name: %v", kind, got, want)
+		}
+	}
+}

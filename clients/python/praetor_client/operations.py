@@ -376,6 +376,8 @@ def record(
     moments = times(frame[time]) if time else None
     columns = Columns.of(customer, offer, offer_attributes)
     inputs = frame.drop(columns=[target, time] if time and time not in columns.offer_attributes else target)
+    if odd := [name for name in map(text, columns.attributes(inputs).columns) if "=" in name]:
+        warnings.warn(f'no model learns a column with "=" in its name; rename {odd[:5]}', stacklevel=2)
     if order := sorted_by(success, columns.attributes(inputs)):
         warnings.warn(f"the rows are sorted by {order}; that misleads models which learn from each outcome, until you train them with train()", stacklevel=2)
 

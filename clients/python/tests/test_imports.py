@@ -239,3 +239,8 @@ def test_an_error_names_the_import_that_it_leaves_unfinished(client: Client) -> 
     key = str(failure.value).split('key="')[1].split('"')[0]
     table.loc[1, "offerId"] = "b"
     assert client.record(table, "y", key=key) == 1
+
+
+def test_a_column_that_no_model_learns_is_named(client: Client) -> None:
+    with pytest.warns(UserWarning, match="rename .'age>=65'"):
+        client.record(pd.DataFrame({"age>=65": [1, 0], "y": [True, False]}), "y")

@@ -49,6 +49,7 @@ type Source struct {
 	parts                    int // in which that is mixed
 	pasts                    atomic.Pointer[learn.Pasts]
 	rejoined                 atomic.Pointer[map[decision.InteractionID]bool]
+	oddNames                 atomic.Pointer[oddNames]
 	ties                     atomic.Pointer[learn.Ties]
 	leaks                    atomic.Pointer[learn.Leaks]
 	offerName                atomic.Pointer[offerName]
@@ -83,6 +84,7 @@ func (s *Source) Describe(m *learn.Metrics) {
 	m.Warnings = append(m.Warnings, s.sorted.Load().Warnings(s.Memory)...)
 	m.Warnings = append(m.Warnings, s.leaks.Load().Warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.offerName.Load().warnings(s.Spec)...)
+	m.Warnings = append(m.Warnings, s.oddNames.Load().warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.contacts.Load().warnings(s.Spec)...)
 	m.Warnings = append(m.Warnings, s.dropped.Load().Warnings()...)
 	m.Warnings = append(m.Warnings, s.ties.Load().Warnings()...)
@@ -164,11 +166,13 @@ func (s *Source) scanPart(ctx context.Context, part learn.TablePart, f func(*lea
 		return s.open.eachSilent(s.Through, isOpen, admitted)
 	}
 	var name offerName
+	var odd oddNames
 	var dropped learn.Dropped
 	defer s.dropped.Store(&dropped)
 	var ties learn.Ties
 	if part.Table == nil {
 		defer s.offerName.Store(&name)
+		defer s.oddNames.Store(&odd)
 		defer s.ties.Store(&ties)
 	}
 	var leaks *learn.Leaks
@@ -187,6 +191,8 @@ func (s *Source) scanPart(ctx context.Context, part learn.TablePart, f func(*lea
 		if s.Paused != nil && s.Paused(o) || !s.Spec.Example(s.ModelID, o, &ex, &scratch) {
 			return nil
 		}
+		odd.count(s.Spec, ex.Row)
+		odd.count(s.Spec, ex.Offer)
 		if name.count(o, ex.Offer); leaks != nil {
 			leaks.Count(o, &ex)
 		}

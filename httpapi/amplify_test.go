@@ -345,7 +345,18 @@ func TestCostlyBatchesGoOnInTurns(t *testing.T) {
 			return r.status
 		}
 	}
-	a.wantTurn(t, batch(500), batch(3000))
+	a.wantTurn(t, batch(5), batch(500))
+}
+
+func TestBatchesThatChooseAmongManyArmsTakeTurns(t *testing.T) {
+	a := startAPI(t)
+	a.create(`{"key":"m","name":"m","modelType":"thompson_bandit","modelState":{"arms":{` + numbered(200, `"o%d":{"alpha":1,"beta":1}`) + `}}}`)
+	batch := func(n int) func() int {
+		return func() int {
+			return a.testServer.do(post, "/api/v1/algorithm-models/m/score-batch", a.service, `{"rows":[`+numbered(n, `{"customerId":"c%d"}`)+`]}`).status
+		}
+	}
+	a.wantTurn(t, batch(2), batch(100))
 }
 
 // Each word of a model is made long in turn. Its refusal must not repeat the word.

@@ -169,7 +169,7 @@ func (m *Model) rankingCost(req *Request) int64 {
 // scoreCost returns the most steps that one score takes, with its explanation.
 func (m *Model) scoreCost(req *Request) int64 {
 	steps, _ := m.explanationCost(req)
-	steps += m.pairCost(req)
+	steps += m.pairCost(req) + int64(m.armBytes(req)) // drawing for an arm takes about a step for each of its bytes
 	if view, ok := m.View.(learn.CostView); ok {
 		own := req.Offer.Attributes
 		steps += view.Cost(len(req.Row)+len(own), max(longestText(req.Row), longestText(own)))

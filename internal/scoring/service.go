@@ -132,6 +132,7 @@ type Batch struct {
 	model   Model
 	served  bool
 	steps   int64 // of the rows in the present part
+	later   bool  // that is not the first
 }
 
 // Batch begins a batch. Its scores count in the model's monitoring only when they are
@@ -158,11 +159,12 @@ func (b *Batch) Large(req *Request, most int) bool {
 }
 
 // EndPart reports whether the latest rows took as long as a costly request. Then a new part begins.
+// The first part is far shorter: it takes no turn, so hundreds of them may run at once.
 func (b *Batch) EndPart() bool {
-	if b.steps <= manySteps {
+	if b.steps <= manySteps/64 || b.later && b.steps <= manySteps {
 		return false
 	}
-	b.steps = 0
+	b.steps, b.later = 0, true
 	return true
 }
 

@@ -107,16 +107,18 @@ func TestTheRateOfAnOfferIsTrueOrInDoubt(t *testing.T) {
 func TestYesesWithoutTheirDecisionAreNamed(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		ago  decision.Time // of the purchases
-		want uint64
-	}{"of the rankings": {0, 30}, "of a history": {3 * day, 0}} {
+		ago   decision.Time // of the purchases
+		offer string
+		want  uint64
+		warns bool
+	}{"of the rankings": {0, "a", 30, true}, "of a history": {3 * day, "a", 0, false}, "of an offer that is never ranked": {0, "z", 0, true}} {
 		s := newShop(fresh(t, quick))
 		ids := s.visits(100)
 		s.report(ids[99:], "accept", "a")
 		s.Outcomes.RecordSilence(s.ctx, now()+2*oneHour)
 		var bought []machine.OutcomeInput
 		for i := range 30 {
-			o := outcome("accept", fmt.Sprint("c", i), "a")
+			o := outcome("accept", fmt.Sprint("c", i), c.offer)
 			o.At = int64(now() - c.ago)
 			bought = append(bought, o)
 		}
@@ -134,7 +136,7 @@ func TestYesesWithoutTheirDecisionAreNamed(t *testing.T) {
 		}
 		var metrics learn.Metrics
 		src.Describe(&metrics)
-		if warnings := strings.Join(metrics.Warnings, "\n"); strings.Contains(warnings, "yeses have no decisionId") != (c.want > 0) {
+		if warnings := strings.Join(metrics.Warnings, "\n"); strings.Contains(warnings, "yeses have no decisionId") != c.warns {
 			t.Errorf("%s: got the warnings %q", name, warnings)
 		}
 	}

@@ -2,7 +2,6 @@ package offers
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/praetor-engine/praetor/api"
@@ -155,14 +154,15 @@ func (f *Figures) doubtUnjoined() {
 	}
 }
 
-// firstSilence returns the first day from one on with a silence in some series. Earlier yeses are of a history.
-func firstSilence(all []*series, from decision.Date) decision.Date {
-	first := decision.Date(math.MaxInt32)
+// firstSilences returns for each offer the first day with a silence, from a day on. Earlier yeses are of a history.
+func firstSilences(all []*series, from decision.Date) map[string]decision.Date {
+	first := map[string]decision.Date{}
 	for _, one := range all {
-		i, _ := one.groupedFrom(from)
-		for ; i < len(one.grouped) && one.grouped[i].date < first; i++ {
-			if one.grouped[i].doubts.silent > 0 {
-				first = one.grouped[i].date
+		start, _ := one.groupedFrom(from)
+		days := one.grouped[start:]
+		if i := slices.IndexFunc(days, func(d *groupedDay) bool { return d.doubts.silent > 0 }); i >= 0 {
+			if known, ok := first[one.offer]; !ok || days[i].date < known {
+				first[one.offer] = days[i].date
 			}
 		}
 	}

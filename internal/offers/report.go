@@ -90,6 +90,7 @@ type Report struct {
 	series               []*series // that the query permits
 	bases, previousBases bases
 	waiting              waiting
+	firstSilences        map[string]decision.Date
 }
 
 // Order is an order of offers.
@@ -137,7 +138,7 @@ func (s *Store) Report(tenantID string, q Query, now decision.Time) *Report {
 	all = slices.DeleteFunc(all, func(one *series) bool {
 		return q.CategoryID != "" && one.category != q.CategoryID || q.ChannelID != "" && one.channel != q.ChannelID
 	})
-	r.series = all
+	r.series, r.firstSilences = all, firstSilences(all, r.From-decision.Date(q.Days))
 	r.bases, r.previousBases = basesOf(all, r.From, r.To), basesOf(all, r.From-decision.Date(q.Days), r.From-1)
 	for _, one := range all {
 		r.count(one, places, q.Days)
@@ -221,12 +222,12 @@ func (r *Report) tally(one *series, d day) tally {
 // unless that is nil.
 func (r *Report) finish(all []*series, now, previous *Figures, days []groups) {
 	var ofNow, ofPrevious groups
-	silentFrom := firstSilence(all, r.From-decision.Date(len(r.Days)))
 	for _, one := range all {
+		silentFrom, silent := r.firstSilences[one.offer]
 		first, _ := one.groupedFrom(r.From - decision.Date(len(r.Days)))
 		for _, d := range one.grouped[first:] {
 			doubts := d.doubts
-			if d.date < silentFrom-1 { // a silence is dated at the end of its window
+			if !silent || d.date < silentFrom-1 { // a silence is dated at the end of its window
 				doubts.unjoined = 0
 			}
 			switch {

@@ -153,15 +153,20 @@ func (b *Batch) Score(ctx context.Context, req *Request, a *Answer) {
 	b.service.answer(ctx, decisionlog.RouteBatch, b.served, req, a)
 }
 
+// firstPart is how many steps a batch may take without a turn.
+const firstPart = manySteps / 64
+
 // Large reports whether the score of a row takes long, or more than most bytes of memory.
+// A stream has no parts. After as many steps as a first part, far shorter rows count as large too.
 func (b *Batch) Large(req *Request, most int) bool {
-	return b.model.large(req, most) || b.model.scoreCost(req) > manySteps/64
+	steps := b.model.scoreCost(req)
+	return b.model.large(req, most) || steps > firstPart || b.steps > firstPart && steps > firstPart/16
 }
 
 // EndPart reports whether the latest rows took as long as a costly request. Then a new part begins.
 // The first part is far shorter: it takes no turn, so hundreds of them may run at once.
 func (b *Batch) EndPart() bool {
-	if b.steps <= manySteps/64 || b.later && b.steps <= manySteps {
+	if b.steps <= firstPart || b.later && b.steps <= manySteps {
 		return false
 	}
 	b.steps, b.later = 0, true

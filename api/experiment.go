@@ -215,7 +215,7 @@ const (
 	DaysFell      = "rival_fell"     // the rival's rate alone fell on these days, and the other days show no winner
 	DaysMissing   = "rival_missing"  // the rival lacks answers on these days, and the other days show no winner; only in experiments
 	DaysStopped   = "leader_missing" // the leader lacks answers on the last days, and yeses; only in experiments
-	DaysFaded     = "lead_faded"     // the lead is clearly smaller on the last days, and these show no winner; only in experiments
+	DaysFaded     = "lead_faded"     // the lead is clearly smaller on the last days, and these show no winner
 	DaysValue     = "value_changed"  // DaysBehind or DaysFell, of what a sample earns; only in experiments
 	DaysCollapsed = "leader_fell"    // the leader's rate has halved, and the rival's is not shown to have fallen; only in optimizations
 )

@@ -32,8 +32,8 @@ func (c *offersCommand) Run(ctx limited, env *environment, engine *client.Client
 	if n := r.Total.Awaited; n > 0 {
 		fmt.Fprintf(env.out, "Positives take time: the rates leave out %d contacts, whose positives are still to come.\n\n", n)
 	}
-	if d := r.Total.Doubts; d != nil && d.UnjoinedPositives > 0 {
-		fmt.Fprintf(env.out, "warning: %d positives have no decisionId. Their rankings count as refusals too, for rates and for models; send the decisionId\n\n", d.UnjoinedPositives)
+	if d := r.Total.Doubts; d != nil && d.UnjoinedPositives > r.Total.Positives/20 {
+		fmt.Fprintf(env.out, "warning: %d positives have no decisionId. If rankings led to them, these count as refusals too, for rates and for models; send the decisionId\n\n", d.UnjoinedPositives)
 	}
 	if d := r.Total.Doubts; d != nil && *d != (api.OfferDoubts{UnjoinedPositives: d.UnjoinedPositives}) {
 		fmt.Fprintf(env.out, "warning: %d positives without a decisionId may count twice, %d negatives and %d positives are not counted, %d impressions seem repeated\n\n",

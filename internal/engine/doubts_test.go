@@ -113,9 +113,7 @@ func TestYesesWithoutTheirDecisionAreNamed(t *testing.T) {
 		warns bool
 	}{"of the rankings": {0, "a", 30, true}, "of a history": {3 * day, "a", 0, false}, "of an offer that is never ranked": {0, "z", 0, true}} {
 		s := newShop(fresh(t, quick))
-		ids := s.visits(100)
-		s.report(ids[99:], "accept", "a")
-		s.Outcomes.RecordSilence(s.ctx, now()+2*oneHour)
+		s.visits(100)
 		var bought []machine.OutcomeInput
 		for i := range 30 {
 			o := outcome("accept", fmt.Sprint("c", i), c.offer)
@@ -123,6 +121,7 @@ func TestYesesWithoutTheirDecisionAreNamed(t *testing.T) {
 			bought = append(bought, o)
 		}
 		s.record(bought...)
+		s.Outcomes.RecordSilence(s.ctx, now()+2*oneHour)
 		var got uint64
 		if d := s.offersTotal().Doubts; d != nil {
 			got = d.UnjoinedPositives

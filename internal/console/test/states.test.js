@@ -1070,9 +1070,9 @@ state("the end of a certificate has its year", async ({ page, api, says }) => {
 
 state("the first page says that a server lost noes", async ({ page, api, says }) => {
   await api("POST", "v1/respond", { customerId: "c", offerId: "gold", outcome: "accept" });
-  assert.doesNotMatch(await says("today", /Last 7 days/), /lost some noes/);
+  assert.doesNotMatch(await says("today", /Last 7 days/), /noes may be missing/);
   await says("system");
   await page.route(/\/v1\/offers\?/, async (route) => route.fulfill({ json: { ...await (await route.fetch()).json(), decisionsLostAt: new Date().toISOString() } }));
   await page.reload();
-  await says("today", /a server failed and lost some noes/);
+  await says("today", /a server failed or went away. Some noes may be missing/);
 });

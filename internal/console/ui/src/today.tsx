@@ -66,7 +66,7 @@ export function Today() {
   return (
     <div>
       {offers.error && !o ? <Answer>What works, and what needs you</Answer> : !o ? <Waiting rows={2} /> : (
-        <Answer sub={<span><WhatIsAYes /><Compared {...o} />{o.decisionsLostAt && ` On ${day(o.decisionsLostAt.slice(0, 10))} a server failed and lost some noes, so the shares of that day can be too high.`}</span>}>{o.total.responses ? `${pct(o.total.rate)} of ${counted(o.total)} ${reached(o.total) === 1 ? "was" : "were"} a yes${winner ? `, and ${winner.name} stands out` : ""}` : "Nobody has answered for 7 days"}</Answer>
+        <Answer sub={<span><WhatIsAYes /><Compared {...o} />{o.decisionsLostAt && ` On ${day(o.decisionsLostAt.slice(0, 10))} a server failed or went away. Some noes may be missing, so the shares of that day can be too high.`}</span>}>{o.total.responses ? `${pct(o.total.rate)} of ${counted(o.total)} ${reached(o.total) === 1 ? "was" : "were"} a yes${winner ? `, and ${winner.name} stands out` : ""}` : "Nobody has answered for 7 days"}</Answer>
       )}
       <div class="halves">
         <Needs />

@@ -43,7 +43,7 @@ func TestAMondayWithoutItsFileIsNoAlert(t *testing.T) {
 }
 
 func TestYesesThatStopAgainstTruth(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 2))
+	var rng *rand.Rand // each case has its own, as their order is random
 	until := func(last int) func(int) float64 {
 		return func(day int) float64 {
 			if day > last {
@@ -75,6 +75,7 @@ func TestYesesThatStopAgainstTruth(t *testing.T) {
 	} {
 		const runs = 100
 		right := 0
+		rng = rand.New(rand.NewPCG(1, 2))
 		for range runs {
 			if got := firstAlert(rng, c.outcomes, c.rate); got == c.want || c.want > 0 && got == c.want+1 {
 				right++

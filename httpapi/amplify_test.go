@@ -349,25 +349,21 @@ func TestCostlyBatchesGoOnInTurns(t *testing.T) {
 }
 
 func TestBatchesThatChooseAmongManyArmsTakeTurns(t *testing.T) {
-	a := startAPI(t)
-	a.create(`{"key":"m","name":"m","modelType":"thompson_bandit","modelState":{"arms":{` + numbered(200, `"o%d":{"alpha":1,"beta":1}`) + `}}}`)
-	batch := func(n int) func() int {
-		return func() int {
-			return a.testServer.do(post, "/api/v1/algorithm-models/m/score-batch", a.service, `{"rows":[`+numbered(n, `{"customerId":"c%d"}`)+`]}`).status
-		}
+	for media, rows := range map[string]func(n int) string{
+		mediaJSON:   func(n int) string { return `{"rows":[` + numbered(n, `{"customerId":"c%d"}`) + `]}` },
+		mediaNDJSON: func(n int) string { return strings.Repeat("{}\n", n) },
+	} {
+		t.Run(media, func(t *testing.T) {
+			a := startAPI(t)
+			a.create(`{"key":"m","name":"m","modelType":"thompson_bandit","modelState":{"arms":{` + numbered(200, `"o%d":{"alpha":1,"beta":1}`) + `}}}`)
+			batch := func(n int) func() int {
+				return func() int {
+					return a.testServer.do(post, "/api/v1/algorithm-models/m/score-batch", a.service, rows(n), "Content-Type: "+media).status
+				}
+			}
+			a.wantTurn(t, batch(2), batch(100))
+		})
 	}
-	a.wantTurn(t, batch(2), batch(100))
-}
-
-func TestStreamsThatChooseAmongManyArmsTakeTurns(t *testing.T) {
-	a := startAPI(t)
-	a.create(`{"key":"m","name":"m","modelType":"thompson_bandit","modelState":{"arms":{` + numbered(200, `"o%d":{"alpha":1,"beta":1}`) + `}}}`)
-	stream := func(n int) func() int {
-		return func() int {
-			return a.testServer.do(post, "/api/v1/algorithm-models/m/score-batch", a.service, strings.Repeat("{}\n", n), "Content-Type: "+mediaNDJSON).status
-		}
-	}
-	a.wantTurn(t, stream(2), stream(100))
 }
 
 // Each word of a model is made long in turn. Its refusal must not repeat the word.
